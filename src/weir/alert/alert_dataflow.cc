@@ -411,8 +411,9 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
   if (transition.action == KeyAction::kCancel) {
     firing.state = Firing::State::kCancelled;
   } else {
-    if (!transition.row.empty()) record->row = std::move(transition.row);
-    firing.evidence = evidence_.find(transition.key, record->row);
+    if (!transition.row.empty()) set_row(*record, transition.row, *definition_.plan->schema);
+    if (record->schema == nullptr || !transition.row.empty())
+      firing.evidence = evidence_.find(transition.key, transition.row.empty() ? record->row : transition.row);
     firing.topics = evidence_.topics();
     // Without a delay, a key that waits for the end of its cooldown is firing already.
     const bool is_immediate = definition_.delay_us == 0 && tracker_.stores_rows() && tick_ > inheritance_.replay_end();

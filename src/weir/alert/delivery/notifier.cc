@@ -173,8 +173,7 @@ void Notifier::check(const std::string& key, const Moment& at) {
   if (!held) return;
   std::optional<FiringRecord> record = firings_.find_open(held->firing);
   WEIR_ASSERT(record, held->firing.id);
-  record->row = std::move(row);
-  record->schema = nullptr;
+  set_row(*record, std::move(row), *definition_.plan->schema);
   on_firing(*std::move(record), key, at);
 }
 

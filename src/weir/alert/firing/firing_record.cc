@@ -1,5 +1,8 @@
 #include "weir/alert/firing/firing_record.h"
 
+#include <utility>
+
+#include "weir/alert/delivery/template.h"
 #include "weir/alert/firing/evidence_store.h"
 #include "weir/alert/tick.h"
 #include "weir/base/assert.h"
@@ -139,6 +142,29 @@ uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view 
   if (generation > 0) add(std::to_string(generation));
   id = (id ^ (id >> 32)) * 0xd6e8feb86659fd93;
   return id ^ (id >> 32);
+}
+
+void set_row(FiringRecord& record, std::string row, const columnar::Schema& schema) {
+  record.schema = nullptr;
+  record.row = std::move(row);
+  if (record.row.size() <= kFiringRowBytesMax) return;
+  Row values = decode_named_row(std::exchange(record.row, {}), schema);
+  columnar::Schema truncated = schema;
+  const size_t share = kFiringRowBytesMax / values.size();
+  for (size_t i = 0; i < values.size(); ++i) {
+    columnar::Value& value = values[i].second;
+    const auto* const bytes = std::get_if<std::string>(&value.datum);
+    if (bytes == nullptr || bytes->size() <= share) continue;
+    // Converting a long value of another type to text would take long itself.
+    const std::string_view head = value.type.kind == columnar::TypeKind::kText ? truncate_text(*bytes, share) : "";
+    value = {{columnar::TypeKind::kText}, std::string(head) + "…"};
+    truncated.fields[i].type = value.type;
+  }
+  record.schema = std::make_shared<const columnar::Schema>(std::move(truncated));
+  columnar::BatchBuilder builder(record.schema);
+  for (size_t i = 0; i < values.size(); ++i) builder.column(i).add_value(values[i].second);
+  builder.end_row();
+  columnar::append_row(record.row, builder.finish(), 0);
 }
 
 Row decode_named_row(std::string_view bytes, const columnar::Schema& schema) {

@@ -31,7 +31,7 @@ struct Delivery {
 struct FiringRecord {
   Firing firing;                     // its `alert` and `row` fields are not set
   std::string row;                   // encoded as in columnar/row.h
-  columnar::SchemaPtr schema;        // the schema of `row` if an earlier definition with other columns created it; otherwise null
+  columnar::SchemaPtr schema;        // the schema of `row` if it is not that of the current definition; otherwise null
   std::vector<Delivery> deliveries;  // one per message
   bool is_live = false;              // caused by a change of a view after its initial snapshot; such a firing is never missed
   bool is_held = false;              // queued, or silenced while its row exists: it may still be notified
@@ -46,6 +46,10 @@ struct FiringRecord {
 // `generation` is the number of edits of the alert.
 uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared);
 
+inline constexpr size_t kFiringRowBytesMax = 4 << 20;
+
+// Sets the row of `record`, and its schema. In a row over kFiringRowBytesMax, the longest values become truncated texts.
+void set_row(FiringRecord& record, std::string row, const columnar::Schema& schema);
 // Decodes a stored row.
 Row decode_named_row(std::string_view bytes, const columnar::Schema& schema);
 
