@@ -1,7 +1,11 @@
 """Slow or forbidden statements of one user, beside the statements of another."""
 
+import json
+import os
 import re
+import socket
 import subprocess
+import urllib.request
 from pathlib import Path
 
 from support.node import Node, NodeTest
@@ -19,6 +23,12 @@ def slow(number):
 # Each of these takes many minutes in one step.
 SLOW_CONSTANT = f"SELECT ARRAY[{', '.join(slow(i) for i in range(2000))}] AS x"
 SLOW_BATCH = f"SELECT {slow('i')} + {slow('-i')} AS x FROM generate_series(1, 2000) AS i"
+
+
+def busy_workers(node):
+    """Their thread IDs."""
+    tasks = [task for child in node.children() for task in Path(f"/proc/{child}/task").glob("*/stat")]
+    return [int(task.parent.name) for task in tasks if re.search(r"\(sql-worker\S*\) R", task.read_text())]
 
 
 class IsolationTest(NodeTest):
@@ -42,10 +52,6 @@ class IsolationTest(NodeTest):
     def await_active(self, count):
         active = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'eve' AND state = 'active'"
         self.eventually(lambda: self.node.query(active), [str(count)])
-
-    def busy_workers(self):
-        tasks = Path(f"/proc/{self.node.children()[0]}/task").glob("*/stat")
-        return sum(bool(re.search(r"\(sql-worker\S*\) R", task.read_text())) for task in tasks)
 
     def test_other_users_continue(self):
         """Property: more slow statements than threads stop no other user, and all of them can be canceled."""
@@ -92,7 +98,7 @@ class IsolationTest(NodeTest):
             "REFRESH MATERIALIZED VIEW slow",
             "INSERT INTO t SELECT generate_series(1, 2000)",
         )
-        self.eventually(lambda: self.busy_workers() >= 3)
+        self.eventually(lambda: len(busy_workers(self.node)) >= 3)
         self.node.query("INSERT INTO other VALUES (7)", "REFRESH MATERIALIZED VIEW total")
         self.assertEqual(self.node.query("SELECT * FROM total"), ["1"])
         self.assertNotIn("has stopped", self.node.log)
@@ -151,3 +157,44 @@ class WorkerResultsTest(NodeTest):
         self.node.query("DELETE FROM t WHERE i > 300 OR i % 3 = 0")
         rows = {"1": '{"k":1,"n":10}', "2": '{"k":2,"n":10}'}
         self.eventually(lambda: dict(self.node.sink_records("counts")), {"0": None} | rows)
+
+
+class LongWorkTest(NodeTest):
+    def setUp(self):
+        self.node = self.start_node()
+
+    def test_long_values(self):
+        """Property: values that are formatted on another thread arrive whole on each route."""
+        self.node.query("CREATE TABLE t (n int)", "INSERT INTO t VALUES (3), (300000)")
+        query = "SELECT n, string_to_array(repeat('7,', n - 1) || '7', ',')::int[] AS a FROM t"
+        self.node.query(f"CREATE MATERIALIZED VIEW v AS {query}", "REFRESH MATERIALIZED VIEW v")
+        rows = [[n, [7] * n] for n in (3, 300000)]
+        self.assertTrue(sorted(self.node.sql(f"{query} UNION ALL {query}")["rows"]) == sorted(rows * 2))
+        self.assertTrue([[row["n"], row["a"]] for row in self.node.request("/views/v?order=n")["rows"]] == rows)
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        for sql in (query, f"{query}; SELECT 1 WHERE false"):
+            with opener.open(self.node.url + "/api/query", sql.encode()) as lines:
+                counts = [row[1].count("7") for line in lines for row in json.loads(line).get("rows", [])]
+            self.assertCountEqual(counts, [3, 300000])
+
+    def test_large_row_of_alert(self):
+        """Property: a firing keeps its short values whole, and the start of a long text."""
+        self.node.query("CREATE TABLE t (n int)", "CREATE ALERT a AS SELECT n, repeat('é', n) AS x FROM t KEY (n)")
+        self.node.query("INSERT INTO t VALUES (2000000), (3000000)")
+        self.eventually(lambda: len(self.node.firings("a")), 2)
+        rows = [json.loads(firing)[2] for firing in self.node.firings("a")]
+        self.assertCountEqual(
+            [(row["n"], len(row["x"]), row["x"][-1]) for row in rows], [(2000000, 2000000, "é"), (3000000, 2**20 + 1, "…")]
+        )
+
+    def test_abandoned_request(self):
+        """Property: planning for an HTTP client runs at a lower priority, and ends when the client leaves."""
+        self.node.query("SELECT 1")
+        address = self.node.url.removeprefix("http://")
+        with socket.create_connection(address.split(":")) as client:
+            head = f"POST /api/describe HTTP/1.1\r\nHost: {address}\r\nContent-Length: {len(SLOW_CONSTANT)}\r\n\r\n"
+            client.sendall((head + SLOW_CONSTANT).encode())
+            self.eventually(
+                lambda: [os.getpriority(os.PRIO_PROCESS, one) for one in busy_workers(self.node)], [min(os.nice(0) + 7, 19)]
+            )
+        self.eventually(lambda: busy_workers(self.node), [])

@@ -111,7 +111,7 @@ void DashboardRoutes::add_routes(http::Router& router) {
 Task<http::Response> DashboardRoutes::get(http::Request request) {
   engine::DashboardQuery query;
   if (!request.path_values.empty()) query.name = request.path_value("name");
-  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(query));
+  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(query), request.gone);
   co_return found ? http::json_response(std::move(found->definition)) : http::json_error(found.error());
 }
 
@@ -126,13 +126,13 @@ Task<http::Response> DashboardRoutes::preview(http::Request request) {
   query->draft = std::move(*sql);
   query->omits_rows = omits_rows;
   query->time_max = DashboardFeeds::kQueryTimeMax;
-  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(*query);
+  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(*query, request.gone);
   if (!found) co_return sql_error(found.error());
   DashboardState state;
   state.set_definition(*found, 1);
   query->definition_version = found->definition_version;
   for (size_t i = 0; i < found->queries.size(); ++i) query->wanted.push_back({.index = i});
-  found = co_await engine_.read_dashboard(*query);
+  found = co_await engine_.read_dashboard(*query, request.gone);
   if (!found) co_return sql_error(found.error());
   for (engine::PanelRows& result : found->results) state.update(std::move(result), 1);
   co_return http::json_response(state.changes_since(0));
@@ -147,7 +147,7 @@ Task<http::Response> DashboardRoutes::records(http::Request request) {
   query->records = std::move(*row);
   query->checks_permissions = true;
   query->time_max = kSourceRecordsTimeMax;
-  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(*query));
+  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(*query), request.gone);
   co_return found ? http::json_response(std::move(found->records)) : sql_error(found.error());
 }
 

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/base/function_ref.h"
 #include "weir/console/engine_reader.h"
 
 namespace weir::console {
@@ -31,6 +32,8 @@ class EngineAccess : public EngineReader {
   virtual std::unique_ptr<RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
                                                                   const runtime::StopToken& disconnected) = 0;
   virtual Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) = 0;
+  // Runs `work`, whose time is proportional to `bytes`. If they are many, it runs on another thread. Errors: kCancelled.
+  virtual Task<Result<void>> compute(size_t bytes, FunctionRef<void()> work, runtime::StopToken disconnected) = 0;
   // These forward to engine::Engine.
   virtual Task<Result<engine::FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
                                                         std::shared_ptr<engine::Request> request) = 0;

@@ -31,7 +31,7 @@ class EngineReader {
   virtual Task<Result<engine::JobSummaries>> jobs() = 0;
   // Runs all queries in one step of the engine, so views of one unit are consistent. Each query has its own result.
   virtual Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) = 0;
-  virtual Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) = 0;
+  virtual Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query, runtime::StopToken stop) = 0;
   // Waits for a visible change after change number `change`, and returns the new number. Errors: kDeadlineExceeded.
   virtual Task<Result<uint64_t>> changed(uint64_t change, Duration within) = 0;
   // A caller holds the result while it follows changes, so its use count tells how many do. Null if they are not counted.

@@ -114,7 +114,11 @@ class FakeEngine final : public EngineAccess {
     }
     co_return results;
   }
-  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery /*query*/) override {
+  Task<Result<void>> compute(size_t /*bytes*/, FunctionRef<void()> work, runtime::StopToken /*disconnected*/) override {
+    work();
+    co_return Result<void>();
+  }
+  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery /*query*/, runtime::StopToken /*stop*/) override {
     co_return fail(ErrorCode::kNotFound, "no dashboards");
   }
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override {

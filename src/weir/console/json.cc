@@ -1,5 +1,7 @@
 #include "weir/console/json.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
@@ -17,6 +19,20 @@ void append_fields(std::string& json, std::string_view more) {
 }
 
 std::string json_of_columns(const columnar::Schema& schema) { return engine::columns_json(schema); }
+
+size_t row_bytes(const std::vector<columnar::Value>& row) {
+  size_t bytes = 0;
+  for (const columnar::Value& value : row) {
+    if (const auto* const text = std::get_if<std::string>(&value.datum)) bytes += text->size();
+  }
+  return bytes;
+}
+
+size_t longest_row_bytes(const engine::ViewRows& found) {
+  size_t longest = 0;
+  for (const std::vector<columnar::Value>& row : found.rows) longest = std::max(longest, row_bytes(row));
+  return longest;
+}
 
 RowWriter::RowWriter(const columnar::Schema& schema) {
   for (const columnar::Field& field : schema.fields) names_.push_back(codec::json_string(field.name) + ":");

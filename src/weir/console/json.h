@@ -22,6 +22,9 @@ std::optional<std::string_view> null_if_empty(std::string_view text);
 void append_fields(std::string& json, std::string_view more);
 // Formats a schema as [{"name":"user_id","type":"bigint"}].
 std::string json_of_columns(const columnar::Schema& schema);
+// The size of a row's values of variable length, which determines how long it takes to format.
+size_t row_bytes(const std::vector<columnar::Value>& row);
+size_t longest_row_bytes(const engine::ViewRows& found);
 // Writes rows as {"user_id":412,"views":148}.
 class RowWriter {
  public:

@@ -24,9 +24,11 @@ void JsonList::fill(size_t bytes) {
   }
 }
 
-runtime::Task<std::string> JsonList::next(runtime::StopToken disconnected) {
+runtime::Task<std::string> JsonList::next(runtime::StopToken disconnected) { co_return read_piece(); }
+
+std::string JsonList::read_piece() {
   fill(kPieceBytes);
-  co_return std::exchange(text_, {});
+  return std::exchange(text_, {});
 }
 
 std::string JsonList::read_all() {

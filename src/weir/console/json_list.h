@@ -13,11 +13,12 @@ class JsonList : public http::BodySource {
   // `begin` and `end` surround the items, including the brackets: `{"rows":[` and `]}`.
   JsonList(std::string begin, std::string end) : text_(std::move(begin)), end_(std::move(end)) {}
 
-  runtime::Task<std::string> next(runtime::StopToken disconnected) final;
+  runtime::Task<std::string> next(runtime::StopToken disconnected) override;
   // Generates the entire response at once.
   std::string read_all();
 
  protected:
+  std::string read_piece();
   // Appends the next item to `out`. Returns false at the end of the list.
   virtual bool add_item(std::string& out) = 0;
 

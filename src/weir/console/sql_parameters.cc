@@ -39,9 +39,12 @@ Result<engine::ExecuteOptions> execute_options_of(const http::Request& request) 
   return options;
 }
 
-Result<void> check_read_only(const http::Request& request, std::string_view sql) {
-  WEIR_TRY(const bool is_read_only, boolean_parameter(request, "read_only"));
-  return is_read_only ? sql::require_read_only(sql) : Result<void>();
+Task<Result<void>> check_read_only(EngineAccess* engine, const http::Request* request, std::string_view sql) {
+  WEIR_CO_TRY(const bool is_read_only, boolean_parameter(*request, "read_only"));
+  Result<void> checked;
+  const auto check = [&] { checked = sql::require_read_only(sql); };
+  if (is_read_only) WEIR_CO_CHECK(co_await engine->compute(sql.size(), check, request->gone));
+  co_return checked;
 }
 
 std::string changes_json(const std::vector<engine::StatementResult>& results, bool is_dry_run) {

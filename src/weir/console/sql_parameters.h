@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/engine/engine.h"
+#include "weir/console/engine_access.h"
 #include "weir/http/message.h"
 
 namespace weir::console {
@@ -14,7 +14,7 @@ namespace weir::console {
 Result<engine::ExecuteOptions> execute_options_of(const http::Request& request);
 
 // If the request has `read_only=true`, checks `sql` with sql::require_read_only() and propagates its errors.
-Result<void> check_read_only(const http::Request& request, std::string_view sql);
+Task<Result<void>> check_read_only(EngineAccess* engine, const http::Request* request, std::string_view sql);
 
 // A JSON object with "dry_run", "unit" and "changes", where they apply.
 std::string changes_json(const std::vector<engine::StatementResult>& results, bool is_dry_run);

@@ -1,5 +1,6 @@
 #include "weir/console/sql_results.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -36,15 +37,21 @@ std::string result_suffix(const engine::StatementResult& result) {
 
 class ResultsBody final : public http::BodySource {
  public:
-  ResultsBody(std::vector<engine::StatementResult> results, bool is_dry_run)
-      : results_(std::move(results)), is_dry_run_(is_dry_run) {
+  ResultsBody(EngineAccess& engine, std::vector<engine::StatementResult> results, bool is_dry_run)
+      : engine_(engine), results_(std::move(results)), is_dry_run_(is_dry_run) {
     text_.append("{\"results\":[");
+    for (const engine::StatementResult& result : results_)
+      longest_bytes_ = std::max(longest_bytes_, result.rows ? longest_row_bytes(*result.rows) : result.text.size());
   }
 
   runtime::Task<std::string> next(runtime::StopToken gone) override {
-    if (!is_over_ && fill(ResultText::kPieceBytes)) text_.append("\n");
+    const auto format = [this] {
+      if (fill(ResultText::kPieceBytes)) text_.append("\n");
+    };
+    if (!is_over_ && text_.size() < ResultText::kPieceBytes) (void)co_await engine_.compute(longest_bytes_, format, gone);
     co_return text_.take();
   }
+  size_t longest_bytes() const { return longest_bytes_; }
   // Formats until the text has at least `bytes`. Returns true when the response is complete.
   bool fill(size_t bytes) {
     while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
@@ -84,7 +91,9 @@ class ResultsBody final : public http::BodySource {
     }
   }
 
+  EngineAccess& engine_;
   std::vector<engine::StatementResult> results_;
+  size_t longest_bytes_ = 0;  // of a row or a text
   bool is_dry_run_;
   ResultText text_;
   size_t result_ = 0;
@@ -95,10 +104,16 @@ class ResultsBody final : public http::BodySource {
 
 }  // namespace
 
-http::Response results_response(std::vector<engine::StatementResult> results, bool is_dry_run) {
-  auto body = std::make_unique<ResultsBody>(std::move(results), is_dry_run);
-  if (body->fill(kWholeResultBytesMax)) return http::json_response(body->take_all());
-  return {.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
+Task<http::Response> results_response(EngineAccess* engine, std::vector<engine::StatementResult> results, bool is_dry_run,
+                                      runtime::StopToken gone) {
+  auto body = std::make_unique<ResultsBody>(*engine, std::move(results), is_dry_run);
+  std::string whole;
+  const auto format = [&] {
+    if (body->fill(kWholeResultBytesMax)) whole = body->take_all();
+  };
+  (void)co_await engine->compute(body->longest_bytes(), format, std::move(gone));
+  if (!whole.empty()) co_return http::json_response(std::move(whole));
+  co_return http::Response{.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
 }
 
 }  // namespace weir::console

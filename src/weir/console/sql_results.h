@@ -3,11 +3,14 @@
 
 #include <vector>
 
+#include "weir/console/engine_access.h"
 #include "weir/engine/statement_result.h"
 #include "weir/http/message.h"
 
 namespace weir::console {
 
-http::Response results_response(std::vector<engine::StatementResult> results, bool is_dry_run);
+// `engine` outlives the response.
+Task<http::Response> results_response(EngineAccess* engine, std::vector<engine::StatementResult> results, bool is_dry_run,
+                                      runtime::StopToken gone);
 
 }  // namespace weir::console

@@ -34,8 +34,16 @@ Result<engine::Engine::ReadQuery> query_of(const http::Request& request) {
 
 class RowList final : public JsonList {
  public:
-  RowList(std::string begin, engine::ViewRows found)
-      : JsonList(std::move(begin), "]}"), found_(std::move(found)), writer_(found_.schema) {}
+  RowList(EngineAccess& engine, std::string begin, engine::ViewRows found)
+      : JsonList(std::move(begin), "]}"), engine_(engine), found_(std::move(found)), writer_(found_.schema) {}
+
+  size_t longest_bytes() const { return longest_bytes_; }
+  Task<std::string> next(runtime::StopToken gone) override {
+    std::string piece;
+    const auto format = [&] { piece = read_piece(); };
+    (void)co_await engine_.compute(longest_bytes_, format, std::move(gone));
+    co_return piece;
+  }
 
  private:
   bool add_item(std::string& out) override {
@@ -46,7 +54,9 @@ class RowList final : public JsonList {
     return true;
   }
 
+  EngineAccess& engine_;
   engine::ViewRows found_;
+  const size_t longest_bytes_ = longest_row_bytes(found_);
   RowWriter writer_;
   size_t next_ = 0;
 };
@@ -92,13 +102,14 @@ Task<http::Response> ViewRoutes::run_sql(http::Request request) {
   if (!options) co_return sql_error(options.error());
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
-  if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
+  const Result<void> allowed = co_await check_read_only(&engine_, &request, *sql);
+  if (!allowed) co_return sql_error(allowed.error());
   const std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
   options->request = listed->request();
   auto results = co_await engine_.execute(std::move(*sql), *options);
   if (!results) co_return sql_error(results.error());
   listed->complete();
-  co_return results_response(std::move(*results), options->dry_run);
+  co_return co_await results_response(&engine_, std::move(*results), options->dry_run, request.gone);
 }
 
 Task<http::Response> ViewRoutes::list(http::Request request) {
@@ -156,7 +167,11 @@ Task<http::Response> ViewRoutes::rows(http::Request request) {
   std::string begin = json.key("rows").begin_array().end_array().end_object().take();
   begin.resize(begin.size() - 2);  // RowList writes the rows and the closing "]}"
   const size_t count = found.rows.size();
-  co_return list_response(std::make_unique<RowList>(std::move(begin), std::move(found)), count);
+  auto list = std::make_unique<RowList>(engine_, std::move(begin), std::move(found));
+  http::Response response;
+  const auto format = [&] { response = list_response(std::move(list), count); };
+  const Result<void> formatted = co_await engine_.compute(list->longest_bytes(), format, request.gone);
+  co_return formatted ? std::move(response) : http::json_error(formatted.error());
 }
 
 }  // namespace weir::console

@@ -293,8 +293,8 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
   return state_->view_reads.read_all(std::move(queries), std::move(caller));
 }
 
-Task<Result<DashboardRows>> Engine::read_dashboard(DashboardQuery query, auth::Caller caller) {
-  return state_->dashboards.read(std::move(query), std::move(caller));
+Task<Result<DashboardRows>> Engine::read_dashboard(DashboardQuery query, auth::Caller caller, runtime::StopToken stop) {
+  return state_->dashboards.read(std::move(query), std::move(caller), std::move(stop));
 }
 
 Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runtime::StopToken stop) {

@@ -104,7 +104,7 @@ class Engine {
   // Pins all views in one step, so views of one unit are consistent with each other. Each read succeeds or fails separately.
   Task<std::vector<Result<ViewRows>>> read_all(std::vector<ReadQuery> queries, auth::Caller caller);
   // Returns the definition of a dashboard or the results of its queries. Errors: kNotFound, kTopicAuthorizationFailed.
-  Task<Result<DashboardRows>> read_dashboard(DashboardQuery query, auth::Caller caller);
+  Task<Result<DashboardRows>> read_dashboard(DashboardQuery query, auth::Caller caller, runtime::StopToken stop);
   // Resolves with the new change number once readers can see a change after `change`. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 

@@ -56,6 +56,10 @@ runtime::Task<Result<std::shared_ptr<void>>> Admission::admit(Request* request, 
   held->of_pool = pool.permits.try_acquire(user);
   if (held->of_pool == nullptr && kind == RequestKind::kFinite) held->of_pool = co_await wait(&pool, user, request->gone);
   if (held->of_pool == nullptr) co_return pool.exhausted();
+  if (&pool == &streams_ || &pool == &uploads_) {
+    const Result<runtime::FairSemaphore::Permit> turn = co_await starts_.acquire(&executor_, user, {});
+    co_await runtime::yield(executor_);
+  }
   held->body_memory = {&upload_memory_, user};
   request->body_memory = &held->body_memory;
   held->user = std::move(user);

@@ -36,6 +36,9 @@ class Admission {
   void request_stop() { stop_.request_stop(); }
 
  private:
+  // Of live streams and uploads, for one user in one turn of the event loop, so that a burst of them delays no other request.
+  static constexpr int64_t kStartsPerTurn = 4;
+
   struct Permits : ListHook {
     std::string user;
     Evictable* connection = nullptr;
@@ -67,6 +70,7 @@ class Admission {
   Pool uploads_;
   Pool metrics_;
   FairMemory upload_memory_;
+  runtime::FairSemaphore starts_{2 * kStartsPerTurn, kStartsPerTurn};
   runtime::StopSource stop_;
 };
 

@@ -10,8 +10,9 @@ namespace {
 constexpr size_t kReadBytes = 16u << 10;
 // Each write wakes the broker, which relays it: large writes keep that cost low.
 constexpr size_t kSendBytes = 384u << 10;
+constexpr size_t kReadBytesPerTurn = 64u << 10;  // with more unread input, other sessions run between two reads
 constexpr size_t kReadAheadMax = 1u << 20;
-constexpr size_t kCopyStepBytes = 1u << 20;
+constexpr size_t kCopyStepBytes = 256u << 10;
 // Room for a large message is reserved once this share of it has arrived, because growing the buffer later takes long.
 constexpr size_t kReserveShare = 16;
 constexpr size_t kShrinkShare = 8;  // a large buffer is freed when less than this share of it is unread
@@ -65,6 +66,7 @@ Task<bool> Connection::read_ahead() {
     }
     received = co_await receive();
     if (unread().size() >= bytes_needed_) received_.notify_all();
+    if (unread().size() > kReadBytesPerTurn) co_await runtime::yield(executor_);
   }
   is_at_eof_ = true;
   received_.notify_all();

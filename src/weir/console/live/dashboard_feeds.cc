@@ -95,7 +95,7 @@ Task<void> DashboardFeeds::read_fast(Feed* feed) {
     for (size_t i = 0; i < feed->schedules.size(); ++i) {
       if (!feed->schedules[i].is_slow) query.wanted.push_back(wanted(*feed, i));
     }
-    Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(query));
+    Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(query), {});
     if (found && found->definition.empty()) {
       for (engine::PanelRows& result : found->results) store(*feed, std::move(result), began);
       break;
@@ -173,7 +173,7 @@ Task<void> DashboardFeeds::read_slow(DashboardFeeds* self, FeedPtr feed, engine:
   const MonoTime began = self->env_.executor.now();
   const size_t index = query.wanted.front().index;
   const uint64_t version = query.definition_version;
-  Result<engine::DashboardRows> found = co_await self->engine_.read_dashboard(std::move(query));
+  Result<engine::DashboardRows> found = co_await self->engine_.read_dashboard(std::move(query), {});
   --self->slow_runs_;
   // Errors and new definitions are left to read_fast(), which may have replaced the schedules.
   if (version == feed->query.definition_version && feed->schedules[index].is_running) {

@@ -63,7 +63,7 @@ Duration PasswordVerifier::record_failure(const std::string& key) {
 }
 
 Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, const auth::Secret* password,
-                                                       runtime::StopToken gone) {
+                                                       const std::string* host, runtime::StopToken gone) {
   if (user->find('\0') != std::string::npos) co_return invalid_credentials();
   if (const std::optional<auth::TokenLogin> token = credentials_.token(*user)) {
     const bool is_correct = auth::constant_time_equal(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
@@ -76,8 +76,9 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
   const auth::Secret message(fmt::format("{0}{1}{0}{2}", '\0', *user, password->reveal()));
   Result<auth::ExchangeStep> step = exchange->step(as_bytes(message.reveal()));
   if (step && step->wait == auth::ExchangeStep::Wait::kWork) {
-    WEIR_CO_CHECK(co_await hash_permits_.acquire(env_.executor, 1, Deadline::never(), std::move(gone)));
-    const runtime::HeldPermit held(hash_permits_);
+    WEIR_CO_TRY(const auto permit, co_await hash_permits_.acquire(&env_.executor, *host + ' ' + *user, std::move(gone)));
+    // Of many requests that arrive together, only the first is hashed.
+    if (is_cached(fingerprint(*user, *password))) co_return auth::Principal{.name = *user};
     (void)co_await env_.offload.run(env_.executor, [&exchange] {
       exchange->work();
       return true;
@@ -95,7 +96,7 @@ Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Se
   const auto waiting = waiting_.find(host);
   if (waiting != waiting_.end() && waiting->second >= kWaitingMax)
     co_return fail(ErrorCode::kUnavailable, "too many failed login attempts; try again in a few seconds");
-  Result<auth::Principal> who = co_await verify(&user, &password, std::move(gone));
+  Result<auth::Principal> who = co_await verify(&user, &password, &host, std::move(gone));
   if (!who && who.error().code() == ErrorCode::kCancelled) co_return who;
   if (who) {
     if (!who->by_token) cache(fingerprint);

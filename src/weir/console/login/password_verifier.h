@@ -16,7 +16,7 @@
 #include "weir/auth/credentials.h"
 #include "weir/auth/principal.h"
 #include "weir/runtime/environment.h"
-#include "weir/runtime/semaphore.h"
+#include "weir/runtime/fair_semaphore.h"
 #include "weir/runtime/stop.h"
 
 namespace weir::console {
@@ -25,7 +25,7 @@ class PasswordVerifier {
  public:
   static constexpr Duration kCacheTtl = 60s;
   static constexpr size_t kCacheEntriesMax = 4096;
-  static constexpr int64_t kConcurrentMax = 8;
+  static constexpr int64_t kConcurrentMax = 2;  // the other offload threads stay free for the disk
   static constexpr Duration kDelayMin = 100ms;
   static constexpr Duration kDelayMax = 5s;
   static constexpr Duration kFailureExpiry = 10min;
@@ -51,15 +51,16 @@ class PasswordVerifier {
   bool is_cached(const Bytes& fingerprint);
   void cache(Bytes fingerprint);
   Duration record_failure(const std::string& key);
-  runtime::Task<Result<auth::Principal>> verify(const std::string* user, const auth::Secret* password, runtime::StopToken gone);
+  runtime::Task<Result<auth::Principal>> verify(const std::string* user, const auth::Secret* password, const std::string* host,
+                                                runtime::StopToken gone);
 
   runtime::Environment& env_;
   const auth::Credentials& credentials_;
   Bytes secret_;                     // random for each run
   std::map<Bytes, MonoTime> cache_;  // the expiry time of each verified fingerprint
   std::map<std::string, Failures, std::less<>> failures_;
-  runtime::Semaphore hash_permits_{kConcurrentMax};
-  std::map<std::string, size_t, std::less<>> waiting_;  // delayed failures, by address
+  runtime::FairSemaphore hash_permits_{kConcurrentMax, 1};  // by address and user
+  std::map<std::string, size_t, std::less<>> waiting_;      // delayed failures, by address
   runtime::StopSource stop_;
 };
 

@@ -1,5 +1,6 @@
 #include "weir/console/query/query_lines.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -24,6 +25,15 @@ columnar::Batch batch_of(columnar::SchemaPtr schema, const std::vector<std::vect
 
 }  // namespace
 
+void QueryLines::add_batch(columnar::Batch batch) {
+  for (uint32_t row = 0; row < batch.rows; ++row) {
+    size_t bytes = 0;
+    for (const columnar::ColumnPtr& column : batch.columns) bytes += column->ends.empty() ? 0 : column->text(row).size();
+    longest_bytes_ = std::max(longest_bytes_, bytes);
+  }
+  parts_.emplace_back(std::move(batch));
+}
+
 void QueryLines::add_columns(const columnar::Schema& schema) {
   parts_.emplace_back(codec::JsonWriter().begin_object().key("columns").raw(json_of_columns(schema)).end_object().take_line());
   has_columns_ = true;
@@ -44,7 +54,7 @@ void QueryLines::add(engine::ResultChunk chunk) {
   if (!has_columns_ && chunk.columns != nullptr) add_columns(*chunk.columns);
   for (columnar::Batch& batch : chunk.batches) {
     rows_ += batch.rows;
-    parts_.emplace_back(std::move(batch));
+    add_batch(std::move(batch));
   }
   const engine::QueryProgress& progress = chunk.progress;
   codec::JsonWriter json;
@@ -60,7 +70,7 @@ void QueryLines::add(engine::StatementResult result) {
   if (result.rows) {
     add_columns(result.rows->schema);
     const auto schema = std::make_shared<const columnar::Schema>(result.rows->schema);
-    for (size_t next = 0; next < result.rows->rows.size();) parts_.emplace_back(batch_of(schema, result.rows->rows, next));
+    for (size_t next = 0; next < result.rows->rows.size();) add_batch(batch_of(schema, result.rows->rows, next));
   }
   add_end(result.tag, result.text, result.rows ? result.rows->warnings : result.warnings, result.notices);
 }

@@ -28,8 +28,11 @@ class QueryLines {
 
   // Returns the next piece of the lines, or an empty string if none are pending.
   std::string take();
+  // The size of the longest row that the next take() may format.
+  size_t take_cost() const { return parts_.empty() || text_.size() >= ResultText::kPieceBytes ? 0 : longest_bytes_; }
 
  private:
+  void add_batch(columnar::Batch batch);
   void add_columns(const columnar::Schema& schema);
   void add_end(std::string_view tag, std::string_view text, const engine::Warnings& warnings,
                const engine::Warnings& notices = {});
@@ -40,6 +43,7 @@ class QueryLines {
   ResultText text_;
   uint32_t row_ = 0;  // the next row of the first part
   uint64_t rows_ = 0;
+  size_t longest_bytes_ = 0;
   bool has_columns_ = false;
 };
 

@@ -14,6 +14,13 @@ namespace {
 // After this long without rows, a progress line is sent, which also detects a disconnect.
 constexpr Duration kProgressInterval = 250ms;
 
+Task<std::string> take_lines(EngineAccess* engine, QueryLines* lines, runtime::StopToken gone) {
+  std::string piece;
+  const auto format = [&] { piece = lines->take(); };
+  (void)co_await engine->compute(lines->take_cost(), format, std::move(gone));
+  co_return piece;
+}
+
 }  // namespace
 
 class QueryRoutes::Feed final : public http::BodySource {
@@ -29,11 +36,11 @@ class QueryRoutes::Feed final : public http::BodySource {
   }
 
   Task<std::string> next(runtime::StopToken gone) override {
-    std::string piece = lines_.take();
+    std::string piece = co_await take_lines(&pages_.engine_, &lines_, gone);
     if (!piece.empty() || cursor_ == 0) co_return piece;
     Result<engine::FetchedRows> found = co_await pages_.engine_.fetch(cursor_, kProgressInterval);
     add(std::move(found));
-    co_return lines_.take();
+    co_return co_await take_lines(&pages_.engine_, &lines_, gone);
   }
 
  private:
@@ -55,17 +62,18 @@ namespace {
 // The lines of statements that have been executed, formatted as they are sent.
 class ExecutedLines final : public http::BodySource {
  public:
-  explicit ExecutedLines(std::vector<engine::StatementResult> results) {
+  ExecutedLines(EngineAccess& engine, std::vector<engine::StatementResult> results) : engine_(engine) {
     for (engine::StatementResult& result : results) {
       if (result.rows) memory_ = result.rows->memory;
       lines_.add(std::move(result));
     }
   }
   bool has_rows() const { return memory_ != nullptr; }
-  Task<std::string> next(runtime::StopToken gone) override { co_return take(); }
+  Task<std::string> next(runtime::StopToken gone) override { return take_lines(&engine_, &lines_, std::move(gone)); }
   std::string take() { return lines_.take(); }
 
  private:
+  EngineAccess& engine_;
   QueryLines lines_;
   std::shared_ptr<const void> memory_;  // shared by all results of one request
 };
@@ -82,12 +90,17 @@ Task<void> QueryRoutes::close() { (void)co_await closing_.join(); }
 Task<http::Response> QueryRoutes::query(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
-  if (const Result<void> allowed = check_read_only(request, *sql); !allowed) co_return sql_error(allowed.error());
+  const Result<void> allowed = co_await check_read_only(&engine_, &request, *sql);
+  if (!allowed) co_return sql_error(allowed.error());
   // X-Accel-Buffering stops nginx from buffering the rows.
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
   std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
-  if (is_query(*sql)) {
+  bool has_cursor = false;
+  const auto classify = [&] { has_cursor = is_query(*sql); };
+  const Result<void> classified = co_await engine_.compute(sql->size(), classify, request.gone);
+  if (!classified) co_return sql_error(classified.error());
+  if (has_cursor) {
     Result<engine::FetchedRows> found =
         co_await engine_.open_cursor(std::move(*sql), false, kProgressInterval, listed->request());
     if (!found) co_return sql_error(found.error());
@@ -98,7 +111,14 @@ Task<http::Response> QueryRoutes::query(http::Request request) {
       co_await engine_.execute(std::move(*sql), {.request = listed->request()});
   if (!results) co_return sql_error(results.error());
   listed->complete();
-  auto lines = std::make_unique<ExecutedLines>(std::move(*results));
+  // The constructor converts all rows.
+  size_t bytes = 0;
+  for (const engine::StatementResult& result : *results)
+    bytes += result.rows ? result.rows->rows.size() * (longest_row_bytes(*result.rows) + 1) : result.text.size();
+  std::unique_ptr<ExecutedLines> lines;
+  const auto convert = [&] { lines = std::make_unique<ExecutedLines>(engine_, std::move(*results)); };
+  const Result<void> converted = co_await engine_.compute(bytes, convert, request.gone);
+  if (!converted) co_return sql_error(converted.error());
   if (lines->has_rows()) {
     response.source = std::move(lines);
     co_return response;
@@ -110,7 +130,8 @@ Task<http::Response> QueryRoutes::query(http::Request request) {
 Task<http::Response> QueryRoutes::describe(http::Request request) {
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
-  const Result<engine::StatementDescription> described = co_await engine_.describe(std::move(*sql), {}, nullptr);
+  const std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
+  const Result<engine::StatementDescription> described = co_await engine_.describe(std::move(*sql), {}, listed->request());
   if (!described) co_return sql_error(described.error());
   codec::JsonWriter json;
   json.begin_object().key("columns").raw(described->columns ? json_of_columns(*described->columns) : "null");

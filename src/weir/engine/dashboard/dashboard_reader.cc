@@ -11,6 +11,7 @@
 #include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/engine/dashboard/panel_records.h"
 #include "weir/engine/query/view_pins.h"
+#include "weir/runtime/stop_forwarder.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/dashboard.h"
 
@@ -91,7 +92,7 @@ void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) 
                              is_reversed ? "newest" : "first", result.rows.size(), sql::kDashboardRowsMax, kPanelBytesMax >> 20));
 }
 
-// Cancels the planning for one request, whose client may have left.
+// Cancels the planning for one request after kTimeMax.
 class DashboardPlanningLimit final : private runtime::Timer {
  public:
   // The time starts with the first call.
@@ -99,6 +100,7 @@ class DashboardPlanningLimit final : private runtime::Timer {
     if (!is_armed()) executor.arm(*this, executor.now() + kTimeMax);
     return &request_;
   }
+  const runtime::StopSource& stop() const { return request_.stop; }
   Result<void> check() const {
     if (!request_.stop.stop_requested()) return {};
     return fail(SqlState::kStatementTooComplex, fmt::format("planning the dashboard took longer than {} s", kTimeMax / 1s));
@@ -139,8 +141,8 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
   if (!reading->query.draft.empty()) {
     // The topics are added to the catalog, so that the statement needs no resolution.
     sql::Catalog catalog = *reading->catalog;
-    WEIR_CO_TRY(const sql::Outline outline,
-                co_await outline_on_pool(&context_.query_pool, caller->principal.text(), reading->query.draft, {}));
+    WEIR_CO_TRY(const sql::Outline outline, co_await outline_on_pool(&context_.query_pool, caller->principal.text(),
+                                                                     reading->query.draft, reading->stop.token()));
     WEIR_CO_CHECK(co_await queries_.add_topics(outline.topics, &catalog, caller));
     if (outline.creates.size() == 1) catalog.remove(outline.creates.front());
     const Request* const request = reading->planning.request(context_.env.executor);
@@ -240,6 +242,7 @@ Task<Result<DashboardRows>> DashboardReader::read_records(Reading* reading) {
   if (!prepared && !reading->shows_sql) co_return fail(ErrorCode::kTopicAuthorizationFailed, "permission denied for this query");
   WEIR_CO_CHECK(prepared);
   PanelRecords records(context_, store_, privileges_, deployment_, queries_, std::move(run.queries), std::move(run.panel));
+  const runtime::StopForwarder to_records(reading->stop.token(), records.stop());
   WEIR_CO_TRY(std::string json, co_await records.read(wanted, reading->query.time_max));
   co_return DashboardRows{.records = std::move(json)};
 }
@@ -273,7 +276,7 @@ Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run
   run->result.time = self->context_.env.executor.now() - reading->began;
 }
 
-Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Caller caller) {
+Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Caller caller, runtime::StopToken stop) {
   // Most calls find that nothing has changed. They reveal nothing, and need no permission check.
   if (const ObjectEntry* const entry = query.checks_permissions ? nullptr : store_.objects().entry(query.name)) {
     const sql::ObjectPtr stored = store_.objects().catalog.find(query.name);
@@ -282,6 +285,8 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
       co_return DashboardRows{.definition_version = query.definition_version};
   }
   Reading reading{.query = std::move(query), .caller = std::move(caller)};
+  const runtime::StopForwarder to_queries(stop, reading.stop);
+  const runtime::StopForwarder to_planning(stop, reading.planning.stop());
   if (store_.objects().entry(reading.query.name) == nullptr) co_await deployment_->refresh();
   sql::Catalog visible = co_await privileges_.catalog_for(&reading.caller);
   if (reading.query.name.empty() && reading.query.draft.empty())

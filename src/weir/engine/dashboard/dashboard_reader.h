@@ -19,7 +19,7 @@ class DashboardReader {
       : context_(context), store_(store), privileges_(privileges), deployment_(deployment), queries_(queries) {}
 
   // Described in engine.h. The error of a query is part of its result.
-  Task<Result<DashboardRows>> read(DashboardQuery query, auth::Caller caller);
+  Task<Result<DashboardRows>> read(DashboardQuery query, auth::Caller caller, runtime::StopToken stop);
 
  private:
   struct Reading;  // the state of one call

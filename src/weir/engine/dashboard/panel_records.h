@@ -26,6 +26,8 @@ class PanelRecords {
 
   // Returns JSON. Errors: kTopicAuthorizationFailed; 57014 after `time_max`. Also propagates errors from planning and running.
   Task<Result<std::string>> read(DashboardQuery::Records wanted, Duration time_max);
+  // Cancels read().
+  const runtime::StopSource& stop() const { return stop_; }
 
  private:
   struct Found {

@@ -32,14 +32,16 @@ void CallPool::release(std::unique_ptr<runtime::Stream> stream) {
   if (idle_.size() < kIdleStreamsMax) idle_.push_back(std::move(stream));
 }
 
-Task<Result<std::string>> CallPool::exchange(Bytes request, Deadline deadline) {
+Task<Result<std::string>> CallPool::exchange(Bytes request, Deadline deadline, runtime::StopToken stop) {
   WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await acquire());
   runtime::CloseTimer timeout(*stream);
   if (deadline.when != kFarFuture) executor_.arm(timeout, deadline.when);
+  const CloseOnStop closer(*stream, stop);
   const Result<void> sent = co_await send_frame(stream.get(), request);
   Result<std::string> response = fail(ErrorCode::kConnectionClosed);
   if (sent) response = co_await receive_frame(stream.get());
   timeout.disarm();
+  if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "the request was canceled");
   if (timeout.has_fired) co_return fail(ErrorCode::kDeadlineExceeded, "the SQL process is not responding");
   if (!response) co_return fail(sql_process_lost());
   release(std::move(stream));

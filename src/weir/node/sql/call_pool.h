@@ -3,7 +3,8 @@
 //
 // Shard: runs on the link's shard.
 //
-// Errors: kUnavailable with SQLSTATE 57P02 if the other process exited; kDeadlineExceeded; and the errors in responses.
+// Errors: kUnavailable with SQLSTATE 57P02 if the other process exited; kDeadlineExceeded; kCancelled; and the errors in
+// responses.
 #pragma once
 
 #include <memory>
@@ -24,9 +25,10 @@ class CallPool {
   CallPool(runtime::Executor& executor, runtime::ProcessLink& link) : executor_(executor), link_(link) {}
 
   // `Request` is the variant that the other process reads, and `Call` one of its alternatives.
+  // `stop` closes the stream, which cancels the call.
   template <typename Request, typename Call>
-  Task<Result<typename Call::Response>> call(Call call, Deadline deadline = Deadline::never()) {
-    WEIR_CO_TRY(const std::string frame, co_await exchange(encode_message(Request(std::move(call))), deadline));
+  Task<Result<typename Call::Response>> call(Call call, Deadline deadline = Deadline::never(), runtime::StopToken stop = {}) {
+    WEIR_CO_TRY(const std::string frame, co_await exchange(encode_message(Request(std::move(call))), deadline, stop));
     WEIR_CO_TRY(auto response, decode_message<Result<typename Call::Response>>(as_bytes(frame)));
     co_return response;
   }
@@ -38,7 +40,7 @@ class CallPool {
   void close_idle() { idle_.clear(); }
 
  private:
-  Task<Result<std::string>> exchange(Bytes request, Deadline deadline);
+  Task<Result<std::string>> exchange(Bytes request, Deadline deadline, runtime::StopToken stop);
 
   runtime::Executor& executor_;
   runtime::ProcessLink& link_;

@@ -50,7 +50,8 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
     is_ddl = sql::is_ddl(sql);
     if (is_ddl || requires_login()) masked = sql::masked_sql(sql);
   };
-  if (guard_ == nullptr || requires_login()) co_await host_.scan_text(caller_.principal.text(), sql, inspect);
+  if (guard_ == nullptr || requires_login())
+    WEIR_CO_CHECK(co_await host_.compute(caller_.principal.text(), sql.size(), inspect, options.request));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   if (!requires_login()) {
     const std::string change = options.dry_run ? "" : masked;
@@ -70,6 +71,12 @@ Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::st
     co_await guard_->end_change(caller_, audit_text, std::string(is_denied ? "refused" : failed));
   }
   co_return done;
+}
+
+Task<Result<void>> CallerEngine::compute(size_t bytes, FunctionRef<void()> work, runtime::StopToken gone) {
+  const auto request = std::make_shared<engine::Request>();
+  const CancelLink link(host_.engine_shard(), request, gone);
+  co_return co_await host_.compute(caller_.principal.text(), bytes, work, request);
 }
 
 Task<Result<engine::FetchedRows>> CallerEngine::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
@@ -123,10 +130,12 @@ Task<std::vector<Result<engine::ViewRows>>> CallerEngine::read(std::vector<engin
   co_return co_await host_.call([&] { return (*engine)->read_all(std::move(queries), caller_); });
 }
 
-Task<Result<engine::DashboardRows>> CallerEngine::read_dashboard(engine::DashboardQuery query) {
+Task<Result<engine::DashboardRows>> CallerEngine::read_dashboard(engine::DashboardQuery query, runtime::StopToken stop) {
   if (!query.draft.empty()) WEIR_CO_CHECK(check_statement(query.draft));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
-  co_return co_await host_.call([&] { return engine->read_dashboard(std::move(query), caller_); });
+  const auto request = std::make_shared<engine::Request>();
+  const CancelLink link(host_.engine_shard(), request, stop);
+  co_return co_await host_.call([&] { return engine->read_dashboard(std::move(query), caller_, request->stop.token()); });
 }
 
 Task<Result<uint64_t>> CallerEngine::changed(uint64_t change, Duration within) {

@@ -34,6 +34,7 @@ class CallerEngine final : public console::EngineAccess {
   std::unique_ptr<console::RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
                                                                    const runtime::StopToken& gone) override;
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override;
+  Task<Result<void>> compute(size_t bytes, FunctionRef<void()> work, runtime::StopToken gone) override;
   Task<Result<engine::FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
                                                 std::shared_ptr<engine::Request> request) override;
   Task<Result<engine::FetchedRows>> fetch(uint64_t cursor, Duration max_wait) override;
@@ -43,7 +44,7 @@ class CallerEngine final : public console::EngineAccess {
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<Result<engine::JobSummaries>> jobs() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
-  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
+  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query, runtime::StopToken stop) override;
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override;
   Task<Result<alert::Firing>> firing(uint64_t id) override;

@@ -1,6 +1,9 @@
 #include "weir/node/sql/child_service.h"
 
+#include <fmt/format.h>
+
 #include "weir/base/activity.h"
+#include "weir/console/json.h"
 #include "weir/console/local_sql_routes.h"
 #include "weir/node/sql/frames.h"
 
@@ -8,6 +11,7 @@ namespace weir::node {
 namespace {
 
 constexpr size_t kBodyFrameBytesMax = 256 << 10;
+constexpr size_t kLivePanelBytesMax = 16 << 20;  // the broker formats these rows on its shard
 
 Task<Result<void>> send_body_piece(runtime::Stream* stream, std::string piece) {
   for (size_t at = 0; at < piece.size(); at += kBodyFrameBytesMax)
@@ -39,6 +43,19 @@ Task<Result<void>> send_http_response(runtime::Executor* executor, runtime::Stre
 void check_formatting(const std::string& object, const columnar::Value& value) {
   const ActivityScope scope(Activity::Kind::kObject, object);
   (void)columnar::json_of(value);
+}
+
+Result<void> check_live_panel(const std::string& view, const engine::ViewRows& found) {
+  size_t bytes = 0;
+  for (const std::vector<columnar::Value>& row : found.rows) {
+    bytes += console::row_bytes(row);
+    if (bytes > kLivePanelBytesMax)
+      return fail(
+          ErrorCode::kOutputTooLarge,
+          fmt::format("the rows of a live panel exceed {} MiB; lower its limit, or use a query", kLivePanelBytesMax >> 20));
+    for (const columnar::Value& value : row) check_formatting(view, value);
+  }
+  return {};
 }
 
 void check_formatting(const alert::Firing& firing) {
@@ -128,16 +145,16 @@ Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {
   ReadViews::Response views = co_await engine.read(call.queries);
   for (size_t i = 0; i < views.size(); ++i) {
     if (!views[i]) continue;
-    for (const std::vector<columnar::Value>& row : views[i]->rows) {
-      for (const columnar::Value& value : row) check_formatting(call.queries[i].view, value);
-    }
+    if (const Result<void> checked = check_live_panel(call.queries[i].view, *views[i]); !checked)
+      views[i] = fail(checked.error());
   }
   co_return views;
 }
 
-Task<Result<ReadDashboard::Response>> ChildService::handle(ReadDashboard call) {
+Task<Result<void>> ChildService::respond_to(Exchange exchange, ReadDashboard call) {
   CallerEngine engine = engine_for(std::move(call.caller));
-  co_return co_await engine.read_dashboard(std::move(call.query));
+  Result<ReadDashboard::Response> rows = co_await engine.read_dashboard(std::move(call.query), exchange.gone);
+  co_return co_await send_response(exchange.stream, std::move(rows));
 }
 
 Task<Result<WaitForChange::Response>> ChildService::handle(WaitForChange call) {

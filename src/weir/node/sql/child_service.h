@@ -36,6 +36,7 @@ class ChildService {
   Task<std::optional<OpenSession>> serve_calls(runtime::Stream* stream, runtime::StopToken stop);
   static Task<void> respond(ChildService* self, Exchange exchange, ChildRequest request);
   Task<Result<void>> respond_to(Exchange exchange, RelayHttp call);
+  Task<Result<void>> respond_to(Exchange exchange, ReadDashboard call);
   template <typename Call>
   Task<Result<void>> respond_to(Exchange exchange, Call call);
 
@@ -44,7 +45,6 @@ class ChildService {
   Task<Result<ListJobs::Response>> handle(ListJobs call);
   Task<Result<GetMetrics::Response>> handle(GetMetrics call);
   Task<Result<ReadViews::Response>> handle(ReadViews call);
-  Task<Result<ReadDashboard::Response>> handle(ReadDashboard call);
   Task<Result<WaitForChange::Response>> handle(WaitForChange call);
   Task<Result<ListFirings::Response>> handle(ListFirings call);
   Task<Result<GetFiring::Response>> handle(GetFiring call);

@@ -95,9 +95,14 @@ Task<void> EngineHost::set_membership(engine::ClusterMembership membership) {
   });
 }
 
-Task<void> EngineHost::scan_text(std::string user, std::string_view text, FunctionRef<void()> work) {
-  if (text.size() <= pgwire::SessionScheduler::kInlineBytesMax) co_return work();
-  (void)co_await call([&] { return long_texts_.offload(std::move(user), {}, work); });
+Task<Result<void>> EngineHost::compute(std::string user, size_t bytes, FunctionRef<void()> work, engine::RequestPtr request) {
+  if (bytes <= pgwire::SessionScheduler::kInlineBytesMax) {
+    work();
+    co_return Result<void>();
+  }
+  co_return co_await call([&] {
+    return long_texts_.offload(std::move(user), request == nullptr ? runtime::StopToken() : request->stop.token(), work);
+  });
 }
 
 Task<void> EngineHost::stop() {

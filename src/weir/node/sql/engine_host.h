@@ -48,8 +48,9 @@ class EngineHost {
   auto call(Fn fn) {
     return runtime::call(caller_shard_, engine_shard_, std::move(fn));
   }
-  // Runs `work`, whose time is proportional to `text`. For a long text, it runs on another thread.
-  Task<void> scan_text(std::string user, std::string_view text, FunctionRef<void()> work);
+  // Runs `work`, whose time is proportional to `bytes`. If they are many, it runs on another thread. `request` may be null.
+  // Errors: kCancelled.
+  Task<Result<void>> compute(std::string user, size_t bytes, FunctionRef<void()> work, engine::RequestPtr request);
   // The sessions connected to the engine. Unlike the engine, the registry belongs to `caller_shard`.
   engine::SessionRegistry& sessions() { return sessions_; }
   FairMemory& session_memory() { return session_memory_; }

@@ -5,6 +5,7 @@
 #include "weir/base/text.h"
 #include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
+#include "weir/http/admission.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/node/sql/sql_supervisor.h"
@@ -20,7 +21,12 @@ bool stays_in_broker(const http::Field& field) {
 }
 
 // When the client disconnects, closing the stream cancels its statement.
-Task<Result<HttpResponseHead>> request_head(runtime::Stream* stream, auth::Caller caller, http::Request request) {
+Task<Result<HttpResponseHead>> request_head(SqlInstance* instance, runtime::Stream* stream, auth::Caller caller,
+                                            http::Request request) {
+  runtime::FairSemaphore::Permit upload;
+  if (request.body.size() > http::Admission::kSmallBodyBytesMax) {
+    WEIR_CO_TRY(upload, co_await instance->admit_upload(caller, request.gone));
+  }
   const CloseOnStop closer(*stream, request.gone);
   std::erase_if(request.fields, &stays_in_broker);
   RelayHttp call{.caller = std::move(caller),
@@ -30,6 +36,7 @@ Task<Result<HttpResponseHead>> request_head(runtime::Stream* stream, auth::Calle
                  .body = std::move(request.body),
                  .peer = request.peer};
   const Result<void> sent = co_await send_message(stream, ChildRequest(std::move(call)));
+  upload.reset();
   if (!sent) co_return fail(sql_process_lost());
   Result<Result<HttpResponseHead>> head = co_await receive_message<Result<HttpResponseHead>>(stream);
   if (!head || request.gone.stop_requested()) co_return fail(sql_process_lost());
@@ -92,7 +99,7 @@ Task<Result<http::Response>> HttpRelay::exchange(http::Request request) {
   if (waiting_ > kStalledRequestsMax && !instance->is_responsive())
     co_return fail(ErrorCode::kUnavailable, "the SQL process is not responding");
   WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await instance->calls().acquire());
-  WEIR_CO_TRY(HttpResponseHead head, co_await request_head(stream.get(), caller_, std::move(request)));
+  WEIR_CO_TRY(HttpResponseHead head, co_await request_head(instance.get(), stream.get(), caller_, std::move(request)));
   http::Response response{.status = head.status,
                           .content_type = std::move(head.content_type),
                           .fields = std::move(head.fields),

@@ -13,10 +13,10 @@ constexpr int kChangeNumberBits = 40;
 }  // namespace
 
 template <typename Call>
-Task<Result<typename Call::Response>> RemoteEngine::call(Call call) {
+Task<Result<typename Call::Response>> RemoteEngine::call(Call call, runtime::StopToken stop) {
   WEIR_CO_TRY(const std::shared_ptr<SqlInstance> instance, co_await supervisor_.acquire());
   WEIR_CO_TRY(const runtime::FairSemaphore::Permit permit, co_await instance->admit_read(caller_));
-  co_return co_await instance->call(std::move(call));
+  co_return co_await instance->calls().call<ChildRequest>(std::move(call), Deadline::never(), std::move(stop));
 }
 
 std::shared_ptr<const void> RemoteEngine::watcher_token() const { return supervisor_.watcher_token(); }
@@ -42,8 +42,8 @@ Task<std::vector<Result<engine::ViewRows>>> RemoteEngine::read(std::vector<engin
   co_return std::move(*views);
 }
 
-Task<Result<engine::DashboardRows>> RemoteEngine::read_dashboard(engine::DashboardQuery query) {
-  if (!supervisor_.is_unused() || !query.draft.empty()) co_return co_await call(ReadDashboard{caller_, std::move(query)});
+Task<Result<engine::DashboardRows>> RemoteEngine::read_dashboard(engine::DashboardQuery query, runtime::StopToken stop) {
+  if (!supervisor_.is_unused() || !query.draft.empty()) co_return co_await call(ReadDashboard{caller_, std::move(query)}, stop);
   if (query.name.empty()) co_return engine::DashboardRows{.definition = R"({"dashboards":[]})"};
   co_return fail(ErrorCode::kNotFound, fmt::format("dashboard \"{}\" does not exist", query.name));
 }

@@ -25,7 +25,7 @@ class RemoteEngine final : public console::EngineReader {
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<Result<engine::JobSummaries>> jobs() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
-  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
+  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query, runtime::StopToken stop) override;
   // Change numbers increase monotonically across restarts of the process.
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   std::shared_ptr<const void> watcher_token() const override;
@@ -35,7 +35,7 @@ class RemoteEngine final : public console::EngineReader {
 
  private:
   template <typename Call>
-  Task<Result<typename Call::Response>> call(Call call);
+  Task<Result<typename Call::Response>> call(Call call, runtime::StopToken stop = {});
 
   SqlSupervisor& supervisor_;
   const auth::Caller caller_;

@@ -51,6 +51,10 @@ Task<Result<runtime::FairSemaphore::Permit>> SqlInstance::admit_read(const auth:
   return reads_.acquire(&context_.environment.executor, caller.is_owner ? "" : caller.principal.text(), {});
 }
 
+Task<Result<runtime::FairSemaphore::Permit>> SqlInstance::admit_upload(const auth::Caller& caller, runtime::StopToken gone) {
+  return uploads_.acquire(&context_.environment.executor, caller.principal.text(), std::move(gone));
+}
+
 Task<Result<uint64_t>> SqlInstance::wait_for_change(uint64_t change, Duration within) {
   runtime::Executor& executor = context_.environment.executor;
   if (change_ <= change && !exited_.stop_requested()) {

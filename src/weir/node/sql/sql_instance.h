@@ -52,6 +52,8 @@ class SqlInstance {
   CallPool& calls() { return calls_; }
   // Waits for the turn of a read of the web console. The permit must not outlive the instance.
   Task<Result<runtime::FairSemaphore::Permit>> admit_read(const auth::Caller& caller);
+  // The same for sending a long request, so that the process receives few of them in one turn of its event loop.
+  Task<Result<runtime::FairSemaphore::Permit>> admit_upload(const auth::Caller& caller, runtime::StopToken gone);
   // Returns a change number above `change`. All callers share one call. Errors: kDeadlineExceeded, kUnavailable.
   Task<Result<uint64_t>> wait_for_change(uint64_t change, Duration within);
 
@@ -78,6 +80,7 @@ class SqlInstance {
   CallPool calls_;
   BrokerService service_;
   runtime::FairSemaphore reads_{http::Limits::kEngineReads, http::Limits::kEngineReads / 4};
+  runtime::FairSemaphore uploads_{2, 1};
   uint64_t change_ = 0;  // the latest that the process has reported
   bool is_polling_changes_ = false;
   runtime::WaitQueue changed_;
