@@ -17,6 +17,7 @@ using streams::Frontier;
 using streams::Step;
 
 constexpr size_t kTransitionsMax = 512;  // per step
+constexpr size_t kStepFiringBytesMax = 1 << 20;
 constexpr TimestampUs kNever = INT64_MAX;
 constexpr std::string_view kTickKey = "tick";
 
@@ -373,8 +374,11 @@ void AlertDataflow::apply_key_changes(const Frontier& at) {
     if (row.empty() && !is_replay) notifier_.check(key, moment(at));
     if (tracker_.stores_rows() && !notifier_.is_observed()) periods_.on_changed(key, row, tick_, is_replay);
   };
-  for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of, on_changed))
-    apply_transition(std::move(transition), at);
+  const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
+  for (size_t i = 0; i < kTransitionsMax && tracker_.has_changes() && firings_.written_bytes() < bytes_max; ++i) {
+    for (KeyTracker::Transition& transition : tracker_.transitions(tick_, 1, history_of, on_changed))
+      apply_transition(std::move(transition), at);
+  }
   if (!tracker_.has_changes()) stage_ = Stage::kTimers;
 }
 
@@ -385,8 +389,10 @@ void AlertDataflow::fire_due_timers(const Frontier& at) {
     stage_ = Stage::kBegin;
     return;
   }
-  for (KeyTracker::Transition& transition : tracker_.expire_timers(*end, kTransitionsMax))
-    apply_transition(std::move(transition), at);
+  const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
+  for (size_t i = 0; i < kTransitionsMax && tracker_.next_timer() == end && firings_.written_bytes() < bytes_max; ++i) {
+    for (KeyTracker::Transition& transition : tracker_.expire_timers(*end, 1)) apply_transition(std::move(transition), at);
+  }
 }
 
 void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Frontier& at) {

@@ -168,6 +168,7 @@ Task<void> Connection::serve_requests() {
     if (is_unread) co_await drain();
     clear_idle();
     if (continues && exchange.in_pieces) parser_.end_body();
+    if (continues) co_await runtime::yield(executor_);  // the next request may be buffered already
   }
 }
 

@@ -78,7 +78,7 @@ Task<Result<void>> Session::run_script(std::string_view text) {
     if (is_first) is_multi_statement_ = statements.size() > 1;
     for (const ScriptStatement& statement : statements) {
       if (is_multi_statement_) {
-        if (scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
+        if (scheduler_.should_yield()) co_await scheduler_.next_turn(start_.pool_user());
         if (calls_.token().stop_requested()) WEIR_CO_CHECK(calls_.check());
         begin_statement();
       }
@@ -178,7 +178,7 @@ Task<Result<void>> Session::apply_effects(const sql::SessionContext* context) {
   for (const std::string& warning : context->effects.warnings) warn(warning);
   for (const sql::SessionEffects::SettingChange& change : context->effects.settings) {
     WEIR_CO_CHECK(assign({{change.name, change.value}}, change.is_local));
-    if (scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
+    if (scheduler_.should_yield()) co_await scheduler_.next_turn(start_.pool_user());
     if (connection_.closing().stop_requested()) break;
   }
   registry_.deliver(context->effects);

@@ -68,7 +68,7 @@ Result<void> Session::complete_startup() {
 
 Task<void> Session::handle_messages() {
   for (Result<void> handled = co_await send_ready_for_query(); handled && !fatal_error_;) {
-    if (!connection_.unread().empty() && scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
+    if (!connection_.unread().empty() && scheduler_.should_yield()) co_await scheduler_.next_turn(start_.pool_user());
     const bool is_in_block = transaction_.status() != TransactionStatus::kNone;
     const Duration idle_max = entry_.activity().state == "active" ? Duration::max()
                               : is_in_block                       ? parsed_settings().idle_in_transaction_timeout

@@ -12,6 +12,11 @@ bool SessionScheduler::should_yield() {
   return now_ms < turn_began_ms_ || now_ms - turn_began_ms_ >= kTurnMaxMs;
 }
 
+runtime::Task<void> SessionScheduler::next_turn(std::string user) {
+  const Result<runtime::FairSemaphore::Permit> permit = co_await resumed_.acquire(&environment_.executor, std::move(user), {});
+  co_await runtime::yield(environment_.executor);
+}
+
 runtime::Task<Result<void>> SessionScheduler::offload(std::string user, runtime::StopToken stop, FunctionRef<void()> work) {
   WEIR_CO_TRY(const auto permit, co_await threads_.acquire(&environment_.executor, std::move(user), std::move(stop)));
   const auto run = [&] {

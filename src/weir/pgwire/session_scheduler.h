@@ -25,15 +25,19 @@ class SessionScheduler {
 
   // Whether the sessions together have used up this turn of the event loop.
   bool should_yield();
+  // Resolves in a later turn. Few sessions of one user resume in each, however many are busy.
+  runtime::Task<void> next_turn(std::string user);
   // Errors: kCancelled if `stop` comes before `work` has started.
   runtime::Task<Result<void>> offload(std::string user, runtime::StopToken stop, FunctionRef<void()> work);
 
  private:
   static constexpr int64_t kTurnMaxMs = 2;
+  static constexpr int64_t kResumedPerTurn = 8;
   static constexpr int64_t kThreadsMax = 2;  // the other offload threads stay free for the disk
 
   runtime::Environment& environment_;
   runtime::FairSemaphore threads_{kThreadsMax, kThreadsMax - 1};
+  runtime::FairSemaphore resumed_{2 * kResumedPerTurn, kResumedPerTurn};
   MonoTime turn_;
   TimestampMs turn_began_ms_ = 0;
 };

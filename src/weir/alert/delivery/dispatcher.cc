@@ -10,6 +10,7 @@
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/durable_epoch.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/job/time_slice.h"
 
 namespace weir::alert {
 namespace {
@@ -109,17 +110,24 @@ Task<void> Dispatcher::remove(AlertDataflow& alert) {
 Task<void> Dispatcher::run(Dispatcher* self, Worker* worker) {
   Outbox& outbox = worker->alert.outbox();
   runtime::Executor& executor = self->env_.executor;
+  streams::TimeSlice slice(self->env_);
   while (!worker->drain.stop_requested()) {
-    while (const auto ref = outbox.next()) {
+    if (slice.is_expired()) {
+      co_await slice.yield_turn();
+      continue;
+    }
+    if (const auto ref = outbox.next()) {
       if (outbox.resolve_doubt(*ref, self->env_.clock.wall_ms() * 1000))
         worker->queue.add({*ref});
       else
         worker->on_changed();
+      continue;
     }
     const auto next = worker->in_flight < kInFlightMax ? worker->queue.next(executor.now()) : std::nullopt;
     if (!next) {
       const MonoTime until = worker->in_flight < kInFlightMax ? worker->queue.next_at() : kFarFuture;
       (void)co_await outbox.ready_signal().wait(executor, Deadline::at(until), worker->drain.token());
+      slice.restart();
       continue;
     }
     Message message = outbox.message(next->ref);

@@ -56,13 +56,13 @@ void Outbox::on_restored() {
   sequences_.clear();
   const std::vector<FiringKey> keys = firings_.pending_keys();
   std::vector<std::pair<int64_t, size_t>> order;
-  for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i])->sequence, i);
+  for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i], false)->sequence, i);
   std::ranges::sort(order);
   for (const auto& [sequence, i] : order) release(keys[i]);
 }
 
 void Outbox::release(const FiringKey& key) {
-  const auto record = firings_.find_open(key);
+  const auto record = firings_.find_open(key, false);
   WEIR_ASSERT(record, key.id);
   for (size_t i = 0; i < record->deliveries.size(); ++i) {
     if (record->deliveries[i].is_complete) continue;
@@ -134,9 +134,10 @@ void Outbox::set_sending(const MessageRef& ref, bool is_sending) {
 }
 
 bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
+  if (const auto head = firings_.find_open(ref.firing, false); head && !head->deliveries[ref.message].is_sending) return true;
   FiringRecord record = open_record(ref);
   Delivery& delivery = record.deliveries[ref.message];
-  if (!std::exchange(delivery.is_sending, false)) return true;
+  delivery.is_sending = false;
   record.firing.attempts = std::max(record.firing.attempts, ++delivery.attempts);
   if (record.firing.messages[ref.message].skips_on_doubt) skip_message(record, ref.message, now);
   store(record, ref.message);
@@ -144,7 +145,7 @@ bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
 }
 
 bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
-  const auto record = firings_.find_open(ref.firing);
+  const auto record = firings_.find_open(ref.firing, false);
   return record && now - record->firing.updated_at > kRetryTimeMaxUs;
 }
 

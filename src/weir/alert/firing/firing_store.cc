@@ -39,6 +39,7 @@ FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& m
 void FiringStore::put(const FiringRecord& record) {
   const std::string storage_key = storage_key_of(record.key());
   const std::string bytes = bytes_of(record);
+  written_bytes_ += bytes.size();
   const bool is_waiting = record.firing.state == Firing::State::kWaiting || record.is_held;
   if (!is_waiting) waiting_.erase(storage_key);
   if (!record.is_open()) pending_.erase(storage_key);
@@ -65,12 +66,12 @@ std::optional<FiringRecord> FiringStore::find(const FiringKey& key) const {
 
 void FiringStore::erase_waiting(const FiringKey& key) { waiting_.erase(storage_key_of(key)); }
 
-std::optional<FiringRecord> FiringStore::find_open(const FiringKey& key) const {
+std::optional<FiringRecord> FiringStore::find_open(const FiringKey& key, bool with_details) const {
   const std::string storage_key = storage_key_of(key);
   auto bytes = waiting_.find(storage_key);
   if (!bytes) bytes = pending_.find(storage_key);
   if (!bytes) return std::nullopt;
-  return parse_record(key, *bytes);
+  return parse_record(key, *bytes, with_details);
 }
 
 std::vector<FiringKey> FiringStore::pending_keys() const {

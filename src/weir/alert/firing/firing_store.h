@@ -32,12 +32,14 @@ class FiringStore {
   // Deletes a waiting firing.
   void erase_waiting(const FiringKey& key);
   // Finds a firing that is waiting, is held or has a pending message.
-  std::optional<FiringRecord> find_open(const FiringKey& key) const;
+  std::optional<FiringRecord> find_open(const FiringKey& key, bool with_details = true) const;
   // Like find_open(), and also searches the history.
   std::optional<FiringRecord> find(const FiringKey& key) const;
   // Returns the firings with a pending message, oldest first.
   std::vector<FiringKey> pending_keys() const;
   size_t pending_count() const { return pending_.size(); }
+  // The size of all records that put() has stored, as a measure of work.
+  uint64_t written_bytes() const { return written_bytes_; }
   bool is_empty() const;
   // Visits the newest `limit` firings in the state kWaiting, and returns the number of all.
   size_t visit_waiting(size_t limit, FunctionRef<void(const Firing&)> visit) const;
@@ -64,6 +66,7 @@ class FiringStore {
   streams::Table pending_;
   BoundedTable history_;
   BoundedTable cancelled_;
+  uint64_t written_bytes_ = 0;
 };
 
 }  // namespace weir::alert

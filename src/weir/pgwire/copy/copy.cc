@@ -83,7 +83,7 @@ Task<Result<engine::StatementResult>> Session::pass_copy_input(std::string_view 
 
 Task<Result<bool>> Session::receive_copy_data(std::string* piece) {
   while (piece->size() < kCopyPieceBytes) {
-    if (scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
+    if (scheduler_.should_yield()) co_await scheduler_.next_turn(start_.pool_user());
     const Result<Message> message = co_await connection_.read(true, kMessageBytesMax, calls_.deadline(), calls_.token());
     if (!message && message.error().code() == ErrorCode::kMalformedFrame)
       terminate(message.error().with(SqlState::kProtocolViolation));

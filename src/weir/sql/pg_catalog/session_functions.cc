@@ -59,6 +59,10 @@ Result<Value> record_signal(const EffectRow& row) {
 }
 
 Result<Value> record_setting(const EffectRow& row) {
+  constexpr size_t kSettingBytesMax = 64 << 10;
+  if (std::get<std::string>(row.arguments[0].datum).size() + std::get<std::string>(row.arguments[1].datum).size() >
+      kSettingBytesMax)
+    return fail(SqlState::kProgramLimitExceeded, fmt::format("a setting can have at most {} bytes", kSettingBytesMax));
   SessionEffects::SettingChange change{.name = ascii_lower(std::get<std::string>(row.arguments[0].datum)),
                                        .value = std::get<std::string>(row.arguments[1].datum),
                                        .is_local = std::get<bool>(row.arguments[2].datum)};
