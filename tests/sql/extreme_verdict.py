@@ -115,6 +115,8 @@ EXTREME_DIFFERENCES = [
         lambda theirs, ours: theirs.state == "22003" and "NaN" in str(ours.rows),
     ),
     Difference("a `jsonb` key in `jsonb_object_agg`", r"jsonb_object_agg\(jsonb", only_postgres_fails("22023")),
+    Difference("`min` and `max` of `0` and `-0`", r"\b(min|max)\(float", differ_in_sign_of_zero),
+    Difference("`*` as a width in `format`", r"format\(", rejected("22023", r'specifier "\*"')),
     Difference("Keeps its spelling", r"\de-?\d{6,}'::text AS jsonb", only_postgres_fails("22003")),
     Difference(EXACT, r"overlay\(.*'214748364\d'|radians\('-?5e-324", only_postgres_fails("22003")),
     Difference(EXACT, r"generate_series.*::interval|(date_trunc.*|CAST\()'4714-", only_postgres_fails("22008")),
@@ -146,6 +148,8 @@ KNOWN_DEFECTS = [
         r"'294247-[^']*'::timestamp",
         lambda _, ours: ours.rows == [("infinity",)],
     ),
+    Difference("the same cast, in a comparison with infinity", r"(?=.*'infinity').*'294247-[^']*'::timestamp", both_succeed),
+    Difference("min and max of jsonb[] do not use the order of jsonb", r"\b(min|max)\(_jsonb", both_succeed),
     Difference("a RANGE bound after the latest timestamp includes infinity", r" RANGE (?=.*'infinity').*'29424", both_succeed),
 ]
 

@@ -155,7 +155,8 @@ Task<http::Response> FiringRoutes::list(http::Request request) {
   const std::string next = has_more && !firings->empty() ? position_after(firings->back()) : "";
   const bool has_messages = filter.messages != alert::FiringFilter::Messages::kIgnored;
   const size_t count = firings->size();
-  co_return list_response(std::make_unique<FiringList>(std::move(*firings), next, has_messages), count);
+  const size_t bytes = row_bytes(*firings);
+  co_return list_response(std::make_unique<FiringList>(std::move(*firings), next, has_messages), count, bytes);
 }
 
 Task<http::Response> FiringRoutes::get(http::Request request) {

@@ -28,6 +28,16 @@ size_t row_bytes(const std::vector<columnar::Value>& row) {
   return bytes;
 }
 
+size_t row_bytes(std::span<const alert::Firing> firings) {
+  size_t bytes = 0;
+  for (const alert::Firing& firing : firings) {
+    for (const auto& [name, value] : firing.row) {
+      if (const auto* const text = std::get_if<std::string>(&value.datum)) bytes += text->size();
+    }
+  }
+  return bytes;
+}
+
 size_t longest_row_bytes(const engine::ViewRows& found) {
   size_t longest = 0;
   for (const std::vector<columnar::Value>& row : found.rows) longest = std::max(longest, row_bytes(row));

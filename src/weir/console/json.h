@@ -24,6 +24,7 @@ void append_fields(std::string& json, std::string_view more);
 std::string json_of_columns(const columnar::Schema& schema);
 // The size of a row's values of variable length, which determines how long it takes to format.
 size_t row_bytes(const std::vector<columnar::Value>& row);
+size_t row_bytes(std::span<const alert::Firing> firings);
 size_t longest_row_bytes(const engine::ViewRows& found);
 // Writes rows as {"user_id":412,"views":148}.
 class RowWriter {

@@ -7,6 +7,7 @@ namespace {
 
 constexpr size_t kPieceBytes = 64 << 10;
 constexpr size_t kWholeItemsMax = 1000;
+constexpr size_t kWholeListBytesMax = 2 << 20;
 
 }  // namespace
 
@@ -36,9 +37,9 @@ std::string JsonList::read_all() {
   return std::exchange(text_, {});
 }
 
-http::Response list_response(std::unique_ptr<JsonList> list, size_t items) {
+http::Response list_response(std::unique_ptr<JsonList> list, size_t items, size_t bytes) {
   http::Response response{.content_type = "application/json", .fields = {}, .body = {}};
-  if (items <= kWholeItemsMax)
+  if (items <= kWholeItemsMax && bytes <= kWholeListBytesMax)
     response.body = list->read_all();
   else
     response.source = std::move(list);

@@ -31,7 +31,7 @@ class JsonList : public http::BodySource {
   bool is_finished_ = false;
 };
 
-// Sends a short list as a single buffer, which keeps the connection reusable, and streams a long one.
-http::Response list_response(std::unique_ptr<JsonList> list, size_t items);
+// Sends a short list as a single buffer, which keeps the connection reusable, and streams a long one. `bytes` is an estimate.
+http::Response list_response(std::unique_ptr<JsonList> list, size_t items, size_t bytes);
 
 }  // namespace weir::console

@@ -168,8 +168,9 @@ Task<http::Response> ViewRoutes::rows(http::Request request) {
   begin.resize(begin.size() - 2);  // RowList writes the rows and the closing "]}"
   const size_t count = found.rows.size();
   auto list = std::make_unique<RowList>(engine_, std::move(begin), std::move(found));
+  const size_t bytes = count * list->longest_bytes();
   http::Response response;
-  const auto format = [&] { response = list_response(std::move(list), count); };
+  const auto format = [&] { response = list_response(std::move(list), count, bytes); };
   const Result<void> formatted = co_await engine_.compute(list->longest_bytes(), format, request.gone);
   co_return formatted ? std::move(response) : http::json_error(formatted.error());
 }

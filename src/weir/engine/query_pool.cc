@@ -97,6 +97,11 @@ runtime::Task<Result<void>> QueryPool::parse(std::string user, std::string_view 
   co_return Result<void>();
 }
 
+runtime::Task<void> QueryPool::wait_for_listing_turn(std::string user) {
+  const Result<runtime::FairSemaphore::Permit> turn = co_await listings_.acquire(&executor_, std::move(user), {});
+  co_await runtime::yield(executor_);
+}
+
 std::unique_ptr<runtime::WorkerPool> QueryPool::workers_for(std::string user) {
   return threads_ == nullptr ? nullptr : std::make_unique<UserWorkers>(*this, std::move(user));
 }

@@ -166,9 +166,12 @@ Task<Result<ListFirings::Response>> ChildService::handle(ListFirings call) {
   CallerEngine engine = engine_for(std::move(call.caller));
   WEIR_CO_TRY(std::vector<alert::Firing> firings, co_await engine.firings(std::move(call.alert), call.limit, call.filter));
   for (alert::Firing& firing : firings) {
-    check_formatting(firing);
     for (alert::Message& message : firing.messages) message.body = message.html = "";
   }
+  const auto check = [&] {
+    for (const alert::Firing& firing : firings) check_formatting(firing);
+  };
+  WEIR_CO_CHECK(co_await engine.compute(console::row_bytes(firings), check, {}));
   co_return firings;
 }
 

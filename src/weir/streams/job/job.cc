@@ -218,12 +218,14 @@ std::optional<Error> Job::State::blocking_error() const {
   return stall ? stall : disk_error;
 }
 
-JobStatus Job::State::status() const {
+JobStatus Job::State::status(bool reuses_totals) const {
+  if (!reuses_totals || totals.turn != env.executor.now() || totals.epoch != frontier.epoch)
+    totals = {env.executor.now(), frontier.epoch, dataflows.late_rows(), dataflows.bytes(), dataflows.spilled_bytes()};
   JobStatus status;
   status.frontier = frontier;
   status.durable_epoch = std::max(log.durable_epoch(), durable_epoch_tracker->durable_epoch());
   status.records = records;
-  status.late_rows = dataflows.late_rows();
+  status.late_rows = totals.late_rows;
   status.tombstones = feed.counts().tombstones;
   status.bad_records = feed.counts().bad_records;
   status.last_bad_record = feed.counts().last_bad_record;
@@ -231,8 +233,8 @@ JobStatus Job::State::status() const {
   status.records_lag = feed.lag();
   if (status.records_lag == 0 && input_control.is_query_incomplete()) status.records_lag = -1;
   status.input_epoch = input_control.input_epoch();
-  status.state_bytes = dataflows.bytes();
-  status.spilled_bytes = dataflows.spilled_bytes();
+  status.state_bytes = totals.state_bytes;
+  status.spilled_bytes = totals.spilled_bytes;
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
     if (dataflows.stopped(dataflow)) status.stopped.push_back({dataflows[dataflow].name(), *dataflows.stopped(dataflow)});
   }
@@ -309,7 +311,7 @@ Task<Result<chain::LogTopic>> Job::write_state_to(chain::LogTopic topic, client:
 ReplicaStatus Job::replica_status() const { return state_->topic_log != nullptr ? state_->topic_log->status() : ReplicaStatus(); }
 
 JobStatus Job::status(std::string_view dataflow) const {
-  JobStatus status = state_->status();
+  JobStatus status = state_->status(/*reuses_totals=*/true);
   const std::optional<size_t> number = state_->find_dataflow(dataflow);
   if (!number) return status;
   DataflowStatus own = state_->dataflow_status(*number);

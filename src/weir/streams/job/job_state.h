@@ -56,7 +56,16 @@ struct Job::State final : PartStore {
   std::optional<Error> blocking_error() const;
   static std::vector<Position> known_positions(const std::vector<StoredPosition>& positions);
   Task<Result<void>> run(runtime::StopToken stop);
-  JobStatus status() const;
+  // Sums over all dataflows. A list of objects needs them for each, so they are kept for one turn of the event loop.
+  struct Totals {
+    MonoTime turn;
+    uint64_t epoch = UINT64_MAX;
+    uint64_t late_rows = 0;
+    uint64_t state_bytes = 0;
+    uint64_t spilled_bytes = 0;
+  };
+  mutable Totals totals = {};
+  JobStatus status(bool reuses_totals = false) const;
   std::optional<size_t> find_dataflow(std::string_view name) const;
   DataflowStatus dataflow_status(size_t dataflow) const;
   bool is_stale(SourceFeed::Sources of) const;

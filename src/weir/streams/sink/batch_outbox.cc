@@ -14,6 +14,7 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kRecordsPerStep = 1000;
+constexpr size_t kRecordBytesPerStep = 4 << 20;
 
 PartitionIndex partition_of(std::string_view row) { return PartitionIndex(from_big_endian<int32_t>(row)); }
 ByteView batch_of(std::string_view row) { return as_bytes(row.substr(sizeof(int32_t))); }
@@ -196,7 +197,9 @@ void BatchOutbox::drain_waiting() {
 }
 
 bool BatchOutbox::store_step(TimestampMs now) {
-  for (size_t i = 0; i < kRecordsPerStep && !new_records_.empty(); ++i) {
+  const size_t bytes_before = new_record_bytes_;
+  for (size_t i = 0; i < kRecordsPerStep && bytes_before - new_record_bytes_ < kRecordBytesPerStep && !new_records_.empty();
+       ++i) {
     new_record_bytes_ -= new_record_bytes(new_records_.front().key, new_records_.front().value);
     // Waiting records are older, so a new record must not overtake them.
     if (writer_ && waiting_.size() == 0 && has_room())

@@ -19,6 +19,7 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kSinkKeysPerStep = 4096;
+constexpr size_t kSinkBytesPerStep = 4 << 20;
 
 // The memory of a key or a value in changed_.
 size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
@@ -182,6 +183,7 @@ void TopicSink::limit_buffers(size_t bytes) {
 void TopicSink::release_state() {
   graph_.release_state();
   results_.clear();
+  next_result_row_ = 0;
   changed_.clear();
   result_bytes_ = changed_bytes_ = 0;
 }
@@ -207,10 +209,12 @@ Result<std::string> TopicSink::encode_value(std::span<const columnar::Value> row
   return definition_.encoder->change_event("c", {}, *value, now_ms_);
 }
 
-void TopicSink::add_changes(const Batch& delta) {
+bool TopicSink::add_changes(const Batch& delta, size_t& bytes) {
   std::vector<columnar::Value> row(delta.columns.size());
-  result_rows_ += delta.rows;
-  for (uint32_t i = 0; i < delta.rows; ++i) {
+  while (next_result_row_ < delta.rows) {
+    if (bytes >= kSinkBytesPerStep) return false;
+    const uint32_t i = next_result_row_++;
+    ++result_rows_;
     for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
     const int64_t weight = delta.weight(i);
     Result<std::string> encoded = encode_value(row);
@@ -222,14 +226,15 @@ void TopicSink::add_changes(const Batch& delta) {
       continue;
     }
     std::string& value = *encoded;
+    bytes += value.size();
     if (!definition_.key) {
       if (weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted
-      if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) return;
+      if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) break;
       for (int64_t copy = 0; copy < weight; ++copy) outbox_->add(*key, value);
       records_ += static_cast<uint64_t>(weight);
       continue;
     }
-    if (!charge_memory(sink_change_bytes(value))) return;
+    if (!charge_memory(sink_change_bytes(value))) break;
     const auto [change, is_new] = changed_.try_emplace(std::move(*key));
     if (is_new) changed_bytes_ += sink_change_bytes(change->first);
     auto& values = change->second;
@@ -241,6 +246,8 @@ void TopicSink::add_changes(const Batch& delta) {
     changed_bytes_ += sink_change_bytes(value);
     values.emplace_back(std::move(value), weight);
   }
+  next_result_row_ = 0;
+  return true;
 }
 
 Step TopicSink::finish_graph_epoch(const Frontier& at) {
@@ -256,14 +263,15 @@ Step TopicSink::finish_graph_epoch(const Frontier& at) {
       results_.push_back(std::move(delta));
     }
   }
+  size_t bytes = 0;
   for (size_t rows = 0; !results_.empty() && rows < columnar::kBatchRowsMax; results_.pop_front()) {
     if (is_end_of_state(results_.front())) {
       may_spill_outbox_ = may_spill_outbox_ || outbox_->backlog_bytes() > backlog_max_bytes_;
       if (emit_keyed_changes() == Step::kMoreOutput || outbox_->store_step(now_ms_)) return Step::kMoreOutput;
     }
     rows += results_.front().rows;
+    if (!add_changes(results_.front(), bytes)) return Step::kMoreOutput;
     result_bytes_ -= memory_bytes(results_.front());
-    add_changes(results_.front());
   }
   return results_.empty() && std::exchange(is_graph_finished_, false) ? Step::kDone : Step::kMoreOutput;
 }

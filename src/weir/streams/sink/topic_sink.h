@@ -91,7 +91,8 @@ class TopicSink final : public Dataflow {
   enum class Stage : uint8_t { kBegin, kGraph, kKeys, kStaleKeys, kRecords };
   // Performs one step of stage kGraph.
   Step finish_graph_epoch(const Frontier& at);
-  void add_changes(const Batch& delta);
+  // Continues at next_result_row_, and adds the size of the values to `bytes`. Returns false if the step is full before the end.
+  bool add_changes(const Batch& delta, size_t& bytes);
   Result<std::string> encode_value(std::span<const columnar::Value> row) const;
   // Adds the records for a change of one key. An absent row is null.
   void emit_change(std::string key, const std::string* before, std::string* after);
@@ -118,7 +119,8 @@ class TopicSink final : public Dataflow {
   bool may_spill_outbox_ = true;
   const std::vector<Batch> no_changes_;
   Stage stage_ = Stage::kBegin;
-  std::deque<Batch> results_;  // output of the graph that is not converted to records yet
+  std::deque<Batch> results_;     // output of the graph that is not converted to records yet
+  uint32_t next_result_row_ = 0;  // of the first batch of results_
   size_t result_bytes_ = 0;
   bool is_graph_finished_ = false;
   size_t backlog_max_bytes_ = SIZE_MAX;

@@ -9,6 +9,7 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kTxnRecordsPerStep = 1000;
+constexpr size_t kTxnRecordBytesPerStep = 4 << 20;
 constexpr std::string_view kTransactionKey = "load";
 
 }  // namespace
@@ -47,7 +48,9 @@ void TxnOutbox::begin(uint64_t epoch) {
 }
 
 bool TxnOutbox::store_step(TimestampMs now) {
-  for (size_t i = 0; i < kTxnRecordsPerStep && !new_records_.empty(); ++i) {
+  const size_t bytes_before = new_record_bytes_;
+  for (size_t i = 0; i < kTxnRecordsPerStep && bytes_before - new_record_bytes_ < kTxnRecordBytesPerStep && !new_records_.empty();
+       ++i) {
     auto& [key, value] = new_records_.front();
     waiting_.put(waiting_key(key), pending_row(now, value));
     new_record_bytes_ -= new_record_bytes(key, value);
