@@ -102,7 +102,7 @@ EXTREME_DIFFERENCES = [
     Difference("days or months in the `RANGE` offset of a `time`", r"BY time_.* RANGE .*(day|month|year)", always),
     Difference("an unknown unit or time zone in a constant", r"infinity|NULL", rejected("22023", "not recognized")),
     Difference("the flag `g` in `regexp_match`", r"regexp_.*'g'::text\)", only_postgres_fails("22023")),
-    Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e\d+|\d{19})'::float8", differ_by_one),
+    Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e-?\d+|\d{19})'::float8", differ_by_one),
     Difference("NULL in a JSON path", r"::jsonb \?[&|] .*NULL", both_succeed),
     Difference("a date after the latest timestamp", r" [<=>]+ | RANGE ", rejected("22008", "date out of range for timestamp")),
     Difference("a malformed date or interval", r"'[%.\\][^']*'::text AS interval", rejected("22007")),

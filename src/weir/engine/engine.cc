@@ -254,7 +254,7 @@ std::vector<ObjectStatus> Engine::objects() const {
 Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   State& state = *state_;
   co_await state.deployment->refresh();
-  co_await state.context.query_pool.wait_for_listing_turn(caller.principal.text());
+  const auto turn = co_await state.context.query_pool.wait_for_listing_turn(caller.principal.text());
   if (!state.privileges.is_restricted(caller)) co_return objects();
   const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);
   const sql::Catalog filtered = visible.filter(state.store.objects().catalog);
@@ -308,7 +308,7 @@ Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runti
 Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size_t limit, auth::Caller caller,
                                                          alert::FiringFilter filter) {
   State& state = *state_;
-  co_await state.context.query_pool.wait_for_listing_turn(caller.principal.text());
+  (void)co_await state.context.query_pool.wait_for_listing_turn(caller.principal.text());
   WEIR_CO_TRY(const Names readable, co_await state.load_alerts(alert, &caller));
   const Names with_sources = co_await state.privileges.with_visible_inputs(&caller, readable);
   std::vector<alert::Firing> found;

@@ -97,9 +97,10 @@ runtime::Task<Result<void>> QueryPool::parse(std::string user, std::string_view 
   co_return Result<void>();
 }
 
-runtime::Task<void> QueryPool::wait_for_listing_turn(std::string user) {
-  const Result<runtime::FairSemaphore::Permit> turn = co_await listings_.acquire(&executor_, std::move(user), {});
+runtime::Task<Result<runtime::FairSemaphore::Permit>> QueryPool::wait_for_listing_turn(std::string user) {
+  Result<runtime::FairSemaphore::Permit> turn = co_await listings_.acquire(&executor_, std::move(user), {});
   co_await runtime::yield(executor_);
+  co_return turn;
 }
 
 std::unique_ptr<runtime::WorkerPool> QueryPool::workers_for(std::string user) {

@@ -44,8 +44,9 @@ class QueryPool {
   runtime::FairSemaphore& replays() { return replays_; }
   // One permit for each user, to wait for the DDL lock or to hold it.
   runtime::FairSemaphore& ddl_turns() { return ddl_turns_; }
-  // Call it before listing objects or firings on the shard. A user gets one list in a turn of the event loop.
-  runtime::Task<void> wait_for_listing_turn(std::string user);
+  // Call it before listing objects or firings on the shard. A user's next list starts in a later turn of the event loop, once
+  // the permit is released.
+  runtime::Task<Result<runtime::FairSemaphore::Permit>> wait_for_listing_turn(std::string user);
   // One permit for a step of preparing a snapshot, so that each turn of the shard has at most one.
   runtime::Semaphore& preparation() { return preparation_; }
 
@@ -66,7 +67,7 @@ class QueryPool {
   runtime::FairSemaphore scans_{kScansPerThread * (count_ + 1), kScansPerThread* count_};
   runtime::FairSemaphore replays_{2 * kReplaysPerUser, kReplaysPerUser};
   runtime::FairSemaphore ddl_turns_{INT64_MAX, 1};
-  runtime::FairSemaphore listings_{2, 1};
+  runtime::FairSemaphore listings_{INT64_MAX, 1};
   runtime::Semaphore preparation_{1};
   std::unique_ptr<runtime::WorkerPool> threads_;
 };

@@ -12,6 +12,7 @@ constexpr size_t kReadBytes = 16u << 10;
 constexpr size_t kSendBytes = 384u << 10;
 constexpr size_t kReadBytesPerTurn = 64u << 10;  // with more unread input, other sessions run between two reads
 constexpr size_t kReadAheadMax = 1u << 20;
+constexpr Duration kReadAheadPause = 200ms;  // between reads of input that the session does not need yet
 constexpr size_t kCopyStepBytes = 256u << 10;
 // Room for a large message is reserved once this share of it has arrived, because growing the buffer later takes long.
 constexpr size_t kReserveShare = 16;
@@ -63,6 +64,11 @@ Task<bool> Connection::read_ahead() {
     if (unread().size() >= bytes_needed_ && !reserve_read_ahead()) {
       (void)co_await consumed_.wait(executor_, Deadline::never(), closing_.token());
       continue;
+    }
+    if (unread().size() > std::max(bytes_needed_, kReadBytesPerTurn)) {
+      const Result<void> woken =
+          co_await consumed_.wait(executor_, Deadline::at(executor_.now() + kReadAheadPause), closing_.token());
+      if (woken) continue;
     }
     received = co_await receive();
     if (unread().size() >= bytes_needed_) received_.notify_all();
