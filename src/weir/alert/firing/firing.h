@@ -56,9 +56,10 @@ struct Firing {
     kGrouped,     // listed in the message of the firing `reported_in`
     kSuppressed,  // not sent because of the hourly limit; counted in the summary `reported_in`
     kUnknown,     // the receiver may or may not have a message, which is not sent again
+    kWithdrawn,   // a pending message was removed, by a statement or because the row disappeared
   };
   // Messages that do not announce a row are listed like firings. So is, on request, the input that waits for the alert's clock.
-  enum class Kind : uint8_t { kFiring, kResolution, kSummary, kTest, kInput };
+  enum class Kind : uint8_t { kFiring, kResolution, kSummary, kTest, kInput, kReminder };
   uint64_t id = 0;
   std::string alert;
   Row row;  // the row when it appeared; replaced when it fires
@@ -79,13 +80,13 @@ struct Firing {
 };
 
 inline std::string_view name_of(Firing::State state) {
-  constexpr std::string_view kNames[] = {"waiting",  "cancelled", "pending", "sent",       "missed", "failed",
-                                         "silenced", "queued",    "grouped", "suppressed", "unknown"};
+  constexpr std::string_view kNames[] = {"waiting",  "cancelled", "pending", "sent",       "missed",  "failed",
+                                         "silenced", "queued",    "grouped", "suppressed", "unknown", "withdrawn"};
   return kNames[static_cast<size_t>(state)];
 }
 
 inline std::string_view name_of(Firing::Kind kind) {
-  constexpr std::string_view kNames[] = {"firing", "resolution", "summary", "test", "input"};
+  constexpr std::string_view kNames[] = {"firing", "resolution", "summary", "test", "input", "reminder"};
   return kNames[static_cast<size_t>(kind)];
 }
 

@@ -26,6 +26,7 @@ struct Delivery {
   uint32_t attempts = 0;
   bool has_failed = false;  // stored only if the record has a deduplication key
   bool is_sending = false;  // an attempt may have begun, and its outcome is not recorded
+  bool is_withdrawn = false;
 };
 
 struct FiringRecord {
