@@ -118,6 +118,7 @@ std::string periods_json(const engine::PeriodQuery& query, const std::vector<eng
     json.begin_object().field("name", object.name).field("state", state).field("reason", null_if_empty(reason));
     json.key("warnings").array(object.warnings);
     write_period_lists(query, found, json);
+    json.field("kind", name_of(object.alert_kind));
     json.end_object();
   }
   return json.end_array().end_object().take();

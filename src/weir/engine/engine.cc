@@ -232,6 +232,7 @@ std::vector<ObjectStatus> Engine::objects() const {
     set_flow_names(status.flow, *state_->store.objects().catalog.find(entry.name));
     status.flow.is_paused = subject.is_paused;
     status.job = std::move(subject.status);
+    status.alert_kind = state_->store.objects().catalog.find(entry.name)->alert_kind;
     status.connector = connector_status(*state_->deployment, entry.name);
     copy_warnings_to_connector(status);
     if (status.connector) status.dead_letters = status.connector->dead_letters;

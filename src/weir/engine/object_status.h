@@ -40,6 +40,7 @@ struct ObjectStatus {
   std::optional<connect::Status> connector = {};  // of a source or a sink that has one
   std::optional<uint64_t> dead_letters = {};      // since startup; nullopt if the object has no dead-letter topic or connector
   ObjectFlow flow = {};
+  sql::AlertKind alert_kind = sql::AlertKind::kIncident;
   bool is_paused = false;                     // by ALTER ... PAUSE
   std::vector<alert::Silence> silences = {};  // of an alert: those that have not expired
   // As in JobSummary; empty if the object has no job, or the job has no owner.

@@ -68,6 +68,7 @@ struct Object {
   streams::PlanPtr physical_plan = {};  // the plan that runs
   StateOptions state_options = {};
   OnChange on_change = OnChange::kUnstated;
+  AlertKind alert_kind = AlertKind::kIncident;
   std::shared_ptr<const DataflowTimes> times = {};
   std::map<std::string, std::string> comments = {};   // COMMENT ON, by column; "" for the object itself
   std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null

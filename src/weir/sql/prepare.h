@@ -46,6 +46,7 @@ struct CreateAlert {
   std::vector<size_t> key;  // columns of the plan
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
+  AlertKind kind = AlertKind::kIncident;
   std::vector<Notification> notifications;
   bool sends_resolved = false;
   std::vector<size_t> group_by = {};  // columns of the plan

@@ -10,6 +10,7 @@ export interface Period {
 }
 interface Evaluation {
   name: string;
+  kind: 'incident' | 'notification';
   state: 'up to date' | 'catching up' | 'paused' | 'stopped' | 'unavailable';
   reason: string | null;
   warnings: string[];

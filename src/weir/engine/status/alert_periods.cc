@@ -47,12 +47,13 @@ struct QueryAncestry {
   Names all;
 };
 
-// Removes the alerts that relate to no panel.
+// Removes the alerts that relate to no panel. An alert of the kind `notification` relates only to the panels that name it.
 void set_related_panels(const sql::Catalog& catalog, const sql::Dashboard& dashboard, std::vector<AlertPeriods>& alerts) {
   std::vector<QueryAncestry> of_alerts;
   for (const AlertPeriods& one : alerts) {
     const sql::ObjectPtr object = catalog.find(one.alert);
-    of_alerts.emplace_back(catalog, object == nullptr ? std::vector<std::string>() : object->reads);
+    const bool is_incident = object != nullptr && object->alert_kind == sql::AlertKind::kIncident;
+    of_alerts.emplace_back(catalog, is_incident ? object->reads : std::vector<std::string>());
   }
   for (size_t index = 0; index < dashboard.panels.size(); ++index) {
     const sql::Dashboard::Panel& panel = dashboard.panels[index];

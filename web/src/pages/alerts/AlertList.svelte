@@ -104,7 +104,7 @@
     <p class="note">
       {plural(today ?? 0, 'firing was', 'firings were')} sent today.{failed || delivery_error ? '' : ' No delivery failures.'}
     </p>
-    <Rules {rules} selected={exists ? rule : null} choose={(name) => route.go(alert_path(name), true)} />
+    <Rules {rules} {active} selected={exists ? rule : null} choose={(name) => route.go(alert_path(name), true)} />
     {#if rule != null && exists}
       {#key rule}<AlertActions name={rule} {alerts} />{/key}
       {#if firings?.[0]?.state === 'missed'}

@@ -4,8 +4,15 @@
   import { fires_when } from './rule.js';
   import type { Row } from '../../live/panels.js';
   import { object } from '../../live/objects.svelte.js';
+  import type { ActiveFirings } from './active_firings.svelte.js';
 
-  let { rules, selected, choose }: { rules: Row[]; selected: string | null; choose: (name: string) => void } = $props();
+  interface Props {
+    rules: Row[];
+    active: ActiveFirings;
+    selected: string | null;
+    choose: (name: string) => void;
+  }
+  let { rules, active, selected, choose }: Props = $props();
 
   const state = (rule: Row): { text: string; tone: string } => {
     const about = object(String(rule.name));
@@ -24,7 +31,9 @@
   <table class="t">
     <thead>
       <tr>
-        <th class="pad">Name</th><th class="opt">Fires when</th><th class="opt">Action</th><th class="n">Today</th><th>State</th>
+        <th class="pad">Name</th><th class="opt">Kind</th><th class="opt">Fires when</th><th class="opt">Action</th><th class="n"
+          >Today</th
+        ><th>State</th>
       </tr>
     </thead>
     <tbody>
@@ -32,8 +41,9 @@
         {@const name = String(rule.name)}
         <tr class="pick" class:on={name === selected} onclick={() => choose(name)}>
           <td class="pad"><button class="l m" aria-current={name === selected || undefined}>{name}</button></td>
+          <td class="opt muted">{active.kind_of(name)}</td>
           <td class="opt w">{fires_when(String(rule.text ?? ''))}</td>
-          <td class="opt w">{rule.notifications ?? 'no notification'}</td>
+          <td class="opt w">{rule.notifications ?? 'no receiver'}</td>
           <td class="n">{count(rule.sent_today)}</td>
           <td class={state(rule).tone}>{state(rule).text}</td>
         </tr>

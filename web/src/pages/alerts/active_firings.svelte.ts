@@ -14,9 +14,10 @@ export class ActiveFirings {
   readonly resource = poll<{ alerts: ActiveAlert[] }>(() => `/api/active-firings?limit=${this.#limit}`, kInterval);
 
   readonly #alerts = $derived(this.resource.value?.alerts ?? []);
-  readonly firing = $derived(this.#alerts.filter(({ count }) => count));
-  readonly waiting = $derived(this.#alerts.filter(({ waiting_count }) => waiting_count));
-  readonly recent = $derived(this.#alerts.filter(({ last_event }) => (last_event?.since ?? 0) > live.now - kRecent));
+  readonly #incidents = $derived(this.#alerts.filter(({ kind }) => kind !== 'notification'));
+  readonly firing = $derived(this.#incidents.filter(({ count }) => count));
+  readonly waiting = $derived(this.#incidents.filter(({ waiting_count }) => waiting_count));
+  readonly recent = $derived(this.#incidents.filter(({ last_event }) => (last_event?.since ?? 0) > live.now - kRecent));
   readonly uncertain = $derived(this.#alerts.filter(({ state, warnings }) => state !== 'up to date' || warnings.length));
 
   get headline(): string {
@@ -28,7 +29,12 @@ export class ActiveFirings {
       recent.length && `${plural(recent.length, 'alert')} fired in the last hour.`,
       uncertain.length && `${plural(uncertain.length, 'alert')} may be out of date.`,
     ];
-    return sentences.filter(Boolean).join(' ') || `Nothing is firing${this.waiting.length ? ' yet' : ''}.`;
+    const subject = this.#incidents.length < this.#alerts.length ? 'No incident' : 'Nothing';
+    return sentences.filter(Boolean).join(' ') || `${subject} is firing${this.waiting.length ? ' yet' : ''}.`;
+  }
+
+  kind_of(alert: string): ActiveAlert['kind'] | undefined {
+    return this.#alerts.find(({ name }) => name === alert)?.kind;
   }
 
   get can_show_more(): boolean {

@@ -164,6 +164,14 @@ Result<void> bind_notification_policy(const SourceText& text, const CreateAlertS
                        fmt::format("the hourly limit must be an integer between 1 and {}", kHourlyLimitMax));
 }
 
+Result<AlertKind> bind_alert_kind(const SourceText& text, const Identifier& value) {
+  for (const AlertKind kind : {AlertKind::kIncident, AlertKind::kNotification}) {
+    if (value.text == name_of(kind)) return kind;
+  }
+  return text.error_at(value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"kind\"",
+                       "supported values: 'incident', 'notification'");
+}
+
 Result<columnar::TimeZone> bind_alert_time_zone(const SourceText& text, const Identifier& value) {
   // A POSIX offset is rejected, because 'UTC+2' would be two hours behind UTC.
   const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(value.text);
@@ -184,6 +192,8 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
                            fmt::format("parameter \"{}\" specified more than once", name));
     if (is_state_option(option)) {
       others.push_back(option);
+    } else if (name == "kind") {
+      WEIR_TRY(alert.kind, bind_alert_kind(text, option.value));
     } else if (name == "time_zone") {
       WEIR_TRY(const columnar::TimeZone zone, bind_alert_time_zone(text, option.value));
       alert.time_zone = zone.name();
@@ -196,7 +206,7 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
                              "supported values: 'fire', 'skip'");
     } else {
       return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
-                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history"}));
+                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history", "kind"}));
     }
   }
   return others;
@@ -239,6 +249,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kAlert;
+  object->alert_kind = alert.kind;
   WEIR_TRY(object->on_change, bind_on_change(context.text, statement.options));
   object->name = statement.name.text;
   object->text = text.at(context.at);
