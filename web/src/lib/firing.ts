@@ -15,7 +15,7 @@ export interface Firing {
   error: string | null;
   to: string | null;
   subject: string | null;
-  kind: string; // firing, resolution, summary or test
+  kind: string; // firing, reminder, resolution, summary or test
   count: number; // the firings that its messages report
   reported_in: string | null;
   waiting_reason: string | null;
@@ -64,7 +64,7 @@ export const firing_of = (row: Row): Firing => ({
 export const text_of = (value: Value | undefined): string =>
   value == null ? '-' : typeof value === 'object' ? JSON.stringify(value) : String(value);
 
-const kPrefixes: Record<string, string> = { resolution: 'Resolved: ', test: 'Test: ' };
+const kPrefixes: Record<string, string> = { reminder: 'Reminder: ', resolution: 'Resolved: ', test: 'Test: ' };
 
 // The title of a firing is its key, or its first column if the key is not known. The details are the other columns.
 const columns_text = (row: Row, key: string[] | null | undefined, is_title: boolean): string => {
@@ -117,6 +117,8 @@ export const status_of = (
       return { icon: 'warn', text: 'delivery unknown', tone: 'warn' };
     case 'silenced':
       return { icon: 'pause', text: 'silenced', tone: '' };
+    case 'withdrawn':
+      return { icon: 'pause', text: 'withdrawn', tone: '' };
     case 'queued':
       return { icon: 'wait', text: 'queued in a group', tone: '' };
     case 'grouped':

@@ -17,6 +17,8 @@
     'E-mails': { messages: 'email' },
     Webhooks: { messages: 'webhook' },
     'Not delivered': { state: 'pending,failed' },
+    Withdrawn: { state: 'withdrawn' },
+    Reminders: { kind: 'reminder' },
     Resolutions: { kind: 'resolution' },
     Summaries: { kind: 'summary' },
     Tests: { kind: 'test' },
@@ -45,7 +47,7 @@
   const ids = $derived((firings ?? []).map(({ id }) => id));
   const mark = ({ state, error, kind }: Firing) => {
     if (state === 'pending') return error ? 'retrying' : 'sending';
-    if (state !== 'sent') return state === 'unknown' ? state : 'failed';
+    if (state !== 'sent') return state;
     return kind === 'firing' ? '' : kind;
   };
 </script>

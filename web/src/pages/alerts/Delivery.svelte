@@ -10,6 +10,7 @@
 
   const kUnsent: Record<string, string> = {
     silenced: 'Not sent, because a silence matched its row.',
+    withdrawn: 'Withdrawn before its delivery was complete. No further attempt is made.',
     queued: 'Waiting for the message of its group.',
     grouped: 'Listed in the message of its group.',
     suppressed: 'Not sent, because the hourly limit was reached. The summary counts it.',

@@ -3,6 +3,7 @@
   import Delivery from './Delivery.svelte';
   import Records from './Records.svelte';
   import Timeline from './Timeline.svelte';
+  import Withdraw from './Withdraw.svelte';
   import { get_json, type ApiError, type ApiResult } from '../../lib/api.js';
   import { firing_of, details_of, title_of, type Evidence, type Firing } from '../../lib/firing.js';
   import { duration, plural } from '../../lib/format.js';
@@ -13,16 +14,18 @@
   let { id, definition, now }: { id: string; definition: Definition | null | undefined; now: Firing | undefined } = $props();
 
   const kExplanations: Record<string, string> = {
+    reminder: 'The condition still held, so the alert repeated its message.',
     resolution: 'The condition no longer holds.',
     summary: 'These firings exceeded the hourly limit, and were not sent one by one.',
     test: 'This is a test message.',
   };
 
   let result = $state.raw<{ id: string; result: ApiResult<Evidence> }>();
+  let changes = $state(0); // made here, to a firing that the list may not show
   // The details are fetched again when the status changes.
   const moved = $derived(`${now?.state} ${now?.attempts} ${now?.error}`);
   $effect(() => {
-    void moved;
+    void [moved, changes];
     const requested = id;
     void get_json<Row & { records: Evidence['records']; messages: Evidence['messages'] }>(
       '/api/firings/' + encodeURIComponent(requested),
@@ -69,6 +72,7 @@
     {/if}
     {#if shown.records.length}<Records records={shown.records} />{/if}
     <Delivery firing={shown} />
+    {#key shown.id}<Withdraw firing={shown} done={() => ++changes} />{/key}
   {:else if result && 'error' in result.result}
     <header><h2 id="a3">Firing {id}</h2></header>
     <p class="muted">{result.result.error}</p>

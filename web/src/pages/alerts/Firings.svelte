@@ -30,6 +30,7 @@
     'cancelled',
     'missed',
     'silenced',
+    'withdrawn',
     'queued',
     'grouped',
     'suppressed',
