@@ -16,7 +16,7 @@
   import { kTopicNames } from './sql/relations.js';
 
   const kInterval = 2000; // ms
-  const kGraphMax = 80; // vertices; a larger graph is not readable
+  const kGraphMax = 120; // vertices; a larger graph is not readable
 
   const resource = poll<{ objects: SqlObject[] }>(() => '/views?flow=true', kInterval);
   const jobs = poll<Jobs>(() => '/api/jobs', kInterval);

@@ -1,9 +1,8 @@
 // Arranges a lineage in layers from left to right. Unconnected pipelines are stacked.
 import type { Vertex } from './lineage.js';
 
-export const kVertexHeight = 36; // px
-const kVertexGap = 20; // px
-const kLaneHeight = 16; // px, for an edge that passes through a layer
+const kVertexGap = 12; // px
+const kLaneHeight = 12; // px, for an edge that passes through a layer
 const kSweeps = 4;
 
 // A vertex, or the place at which an edge crosses a layer.
@@ -11,6 +10,7 @@ export interface Slot {
   vertex: Vertex | null;
   layer: number;
   y: number; // of its center
+  height: number;
   before: Slot[];
   after: Slot[];
 }
@@ -23,7 +23,6 @@ export interface Edge {
 export interface Layout {
   slots: Slot[];
   edges: Edge[];
-  layers: number;
   height: number;
 }
 
@@ -43,7 +42,7 @@ export const layers_of = (vertices: Vertex[]): Map<Vertex, number> => {
   return layers;
 };
 
-const height_of = ({ vertex }: Slot) => (vertex ? kVertexHeight + kVertexGap : kLaneHeight);
+const height_of = ({ vertex, height }: Slot) => (vertex ? height + kVertexGap : height);
 
 // Moves each slot towards the mean of its neighbours in the adjacent layer, without overlaps.
 const align = (column: Slot[], side: 'before' | 'after') => {
@@ -58,18 +57,31 @@ const align = (column: Slot[], side: 'before' | 'after') => {
   }
 };
 
-export const layout_of = (vertices: Vertex[]): Layout => {
-  const layers = layers_of(vertices);
-  const slot = (vertex: Vertex | null, layer: number): Slot => ({ vertex, layer, y: 0, before: [], after: [] });
+export const layout_of = (layers: Map<Vertex, number>, vertex_height: (vertex: Vertex) => number): Layout => {
+  const slot = (vertex: Vertex | null, layer: number): Slot => ({
+    vertex,
+    layer,
+    y: 0,
+    height: vertex ? vertex_height(vertex) : kLaneHeight,
+    before: [],
+    after: [],
+  });
   const slots = new Map([...layers].map(([vertex, layer]) => [vertex, slot(vertex, layer)]));
+  // Long edges share a lane with the others of their busier end, such as a source or a dashboard.
+  const lanes = new Map<Vertex[], Slot[]>();
+  const lane_of = ({ outputs }: Vertex, { inputs }: Vertex): Slot[] => {
+    const bundle = outputs.length > inputs.length ? outputs : inputs;
+    return (lanes.has(bundle) ? lanes : lanes.set(bundle, [])).get(bundle)!;
+  };
   const edges: Edge[] = [];
   for (const [to, end] of slots) {
     for (const from of to.inputs.filter((input) => slots.has(input))) {
       const start = slots.get(from)!;
       const [left, right] = start.layer < end.layer ? [start, end] : [end, start];
       const path = [left];
+      const lane = left === start ? lane_of(from, to) : [];
       for (let layer = left.layer + 1; layer <= right.layer; ++layer) {
-        const next = layer === right.layer ? right : slot(null, layer);
+        const next = layer === right.layer ? right : (lane[layer] ??= slot(null, layer));
         path.at(-1)!.after.push(next);
         next.before.push(path.at(-1)!);
         path.push(next);
@@ -99,5 +111,5 @@ export const layout_of = (vertices: Vertex[]): Layout => {
       height = Math.max(height, member.y + height_of(member) / 2);
     }
   }
-  return { slots: [...slots.values()], edges, layers: Math.max(0, ...layers.values()) + 1, height };
+  return { slots: [...slots.values()], edges, height };
 };
