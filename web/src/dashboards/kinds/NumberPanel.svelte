@@ -1,9 +1,11 @@
 <!-- A single figure. With a time column, it is the latest value, shown with its change and a sparkline. With a second numeric
      column, the change is from that value. Several labelled rows or series give one figure each. -->
 <script lang="ts">
+  import { live } from '../../live/live.svelte.js';
   import { format_number, format_share } from '../figures.js';
   import { parse_thresholds, type PanelBodyProps } from '../model.js';
   import { difference } from '../order.js';
+  import { interval_at } from '../point_interval.js';
   import { selectable } from '../selectable.js';
   import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
   import { styled } from '../styled.js';
@@ -30,8 +32,11 @@
     text: string;
     before: Point['figure'];
     since: string;
+    at?: number; // the time of the value
     trend: string; // a path in a box of 100 by 100
   }
+
+  const kRangeSlack = 60_000; // ms; a range until 23:59 covers its last day
 
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
   const values = $derived(columns_with(columns, 'value'));
@@ -40,9 +45,19 @@
     format_of(options, data ? value_extent(data) : extent_of(rows.map((row) => number_in(row[values[0] ?? -1])))),
   );
 
+  const interval_of = (at: number) => interval_at(at, columns[columns_with(columns, 'time', 'axis')[0]!]!, data!.calendar);
+  // Why a value may not be comparable with that of a whole interval.
+  const caveat_of = (at: number | undefined): string => {
+    const interval = at == null ? null : interval_of(at);
+    if (!interval) return '';
+    if (interval.to > live.now) return `Partial ${interval.name}. `;
+    return range && interval.to > range.to + kRangeSlack ? `Possibly a partial ${interval.name}. ` : '';
+  };
+
   const of_series = ({ name, x, y, points }: Series): Figure => {
     const [least, most] = extent_of(y);
-    const first = y.findIndex((value) => value != null);
+    // The query may have cut off an interval that begins before the range.
+    const first = y.findIndex((value, i) => value != null && (interval_of(x[i]!)?.from ?? x[i]!) >= (range?.from ?? -Infinity));
     const { figure, origin } = points.at(-1)!;
     const point = (i: number) =>
       `${((x[i]! - x[0]!) / (x.at(-1)! - x[0]!)) * 100} ${most > least ? ((most - y[i]!) / (most - least)) * 90 + 5 : 50}`;
@@ -55,6 +70,7 @@
       text: format_number(figure, format),
       before,
       since: `since ${label_at(data!, x[first] ?? 0)}`,
+      at: x.at(-1),
       trend,
     };
   };
@@ -81,7 +97,7 @@
 <Scroller label={title}>
   {#snippet children(count)}
     <ul class="figures">
-      {#each figures.slice(0, count) as { name, text, figure, origin, before, since, trend }, i (i)}
+      {#each figures.slice(0, count) as { name, text, figure, origin, before, since, at, trend }, i (i)}
         {@const threshold = exceeded(figure, thresholds)}
         {@const change = change_of(figure, before)}
         <li>
@@ -94,7 +110,10 @@
               {...selectable(select, origin, !i)}>{text}</span>
             <Level {threshold} {format} />
           </p>
-          {#if change}<p class="note" class:brief={trend} title="{change} {since}">{change} {since}</p>{/if}
+          {#if change}
+            {@const note = `${caveat_of(at)}${change} ${since}`}
+            <p class="note" class:brief={trend} title={note}>{note}</p>
+          {/if}
           {#if trend}
             <div class="trend">
               <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">

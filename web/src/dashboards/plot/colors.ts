@@ -2,6 +2,7 @@
 export interface Style {
   color: string; // a variable of styles/tokens.css, or "#rrggbb"
   dash: number[];
+  is_largest?: boolean; // of several series
 }
 
 const kColors = 25;
@@ -67,21 +68,30 @@ const assign_slots = (panel: string, names: string[], reserved: Set<string>): Ma
   return slots;
 };
 
-// `panel` is the title of the panel, or null if each series has its own chart. A series that has a chosen color, or is alone, is solid.
-export const with_styles = <S extends { name: string }>(
+const mean_size = (y: (number | null)[]): number => {
+  const known = y.filter((value) => value != null);
+  return known.reduce((sum, value) => sum + Math.abs(value) / known.length, 0);
+};
+
+// `panel` is the title of the panel, or null if each series has its own chart. Larger series get the earlier slots. The largest
+// series is solid in any slot, as is one with a chosen color.
+export const with_styles = <S extends { name: string; y: (number | null)[] }>(
   series: S[],
   panel: string | null,
   option: string | undefined,
 ): (S & Style)[] => {
   const chosen = parse_colors(option);
-  const names = series.map(({ name }) => name).filter((name) => !chosen.has(name));
+  const ranked = series.map(({ name, y }) => ({ name, size: mean_size(y) })).sort((a, b) => b.size - a.size);
+  const names = ranked.map(({ name }) => name).filter((name) => !chosen.has(name));
   const slots = panel == null ? null : assign_slots(panel, names, new Set(chosen.values()));
   return series.map((one) => {
     const { color, dash } = style_at(slots?.get(one.name) ?? 0);
+    const is_first = one.name === ranked[0]!.name;
     return {
       ...one,
       color: chosen.get(one.name) ?? chosen.get(null) ?? color,
-      dash: series.length > 1 && !chosen.has(one.name) ? dash : [],
+      dash: is_first || chosen.has(one.name) ? [] : dash,
+      is_largest: is_first && panel != null && series.length > 1,
     };
   });
 };

@@ -201,10 +201,10 @@ export const draw_series = ({ context, width, height }: Surface, chart: SeriesCh
 
   context.save();
   context.clip(new Path2D(`M${box.left} ${box.top - 4}H${box.right + 4}V${box.bottom + 3}H${box.left}Z`));
-  context.lineWidth = series.length > 25 ? 1 : 1.5;
   context.lineJoin = 'round';
   series.forEach((one, i) => {
     if (mark === 'bar') return draw_bars(frame, one, bands[i]!, chart.stacked ? 0 : i, chart.stacked ? 1 : series.length);
+    context.lineWidth = one.is_largest && !chart.stacked ? 2.25 : series.length > 25 ? 1 : 1.5;
     const tint = theme.color(one.color, chart.stacked ? 0.55 : 0.4 / Math.max(3, series.length));
     draw_line(frame, one, bands[i]!, mark === 'area' ? tint : null);
   });
