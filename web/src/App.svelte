@@ -15,6 +15,14 @@
 
   let keys = $state<Shortcuts>();
   let search = $state<Search>();
+  let content = $state<HTMLElement>();
+
+  // The link is not followed, because pages keep their state in the URL fragment.
+  const skip = (event: MouseEvent) => {
+    event.preventDefault();
+    content!.tabIndex = -1;
+    content!.focus();
+  };
 
   $effect(() => {
     if (!login.is_logged_in) return;
@@ -31,10 +39,11 @@
 </script>
 
 {#if login.is_logged_in}
+  <a class="b skip" href="#content" onclick={skip}>Skip to content</a>
   <Bar search={() => search?.show()} />
   <ThroughputStrip />
   <p class="sr" aria-live="polite">{announcer.text}</p>
-  <main>
+  <main id="content" bind:this={content} onblur={() => content?.removeAttribute('tabindex')}>
     <ConnectionBanner />
     {#each live.panel_errors as why (why)}
       <div class="stop" role="alert"><p><strong class="bad">Part of this page could not be loaded.</strong> {why}</p></div>

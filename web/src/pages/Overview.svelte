@@ -111,7 +111,7 @@
         load={() => import('./overview/Mirrors.svelte')}
         props={{ mirrors: health.value.mirrors }} />{/if}
     <Connectors {objects} />
-    <Objects {objects} />
+    <Objects {objects} {topics} />
     {#if health.value}
       <section class="s wide" aria-labelledby="cluster-nodes">
         <header><h2 id="cluster-nodes">Cluster</h2></header>

@@ -63,7 +63,7 @@ Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
 
 Task<Result<engine::ViewRows>> Lists::objects() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
-  ListRows rows({"name", "kind", "rows", "state", "reason", "warning", "connector", "dead_letters", "job", "owner"});
+  ListRows rows({"name", "kind", "rows", "state", "reason", "warning", "connector", "dead_letters", "job", "owner", "topic"});
   for (const engine::ObjectStatus& object : objects) {
     if (object.kind == sql::ObjectKind::kIndex) continue;  // a part of its view
     rows.text(object.name)
@@ -73,7 +73,7 @@ Task<Result<engine::ViewRows>> Lists::objects() {
     rows.text_or_null(reason_of(object)).text_or_null(fmt::format("{}", fmt::join(object.warnings, "\n")));
     rows.json(object.connector ? json_of_connector(*object.connector) : "null");
     rows.integer_or_null(object.dead_letters ? static_cast<int64_t>(*object.dead_letters) : -1);
-    rows.text_or_null(object.job_name).text_or_null(object.job_owner);
+    rows.text_or_null(object.job_name).text_or_null(object.job_owner).text_or_null(object.flow.topic);
   }
   co_return std::move(rows).take();
 }

@@ -3,11 +3,13 @@
   import Sql from '../../parts/Sql.svelte';
   import Warning from '../../parts/Warning.svelte';
   import { href_of } from '../../lib/route.svelte.js';
-  import { count } from '../../lib/format.js';
+  import { count, number_of } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
   import type { Row } from '../../live/panels.js';
+  import TableRows from './TableRows.svelte';
 
-  let { objects }: { objects: Row[] } = $props();
+  let { objects, topics }: { objects: Row[]; topics: Row[] } = $props();
+  const records = $derived(new Map(topics.map((topic) => [topic.name, number_of(topic.records)])));
   const tone = (object: Row) => (object.state === 'stopped' ? 'bad' : '');
 </script>
 
@@ -26,8 +28,11 @@
         {#each objects as object (object.name)}
           <tr>
             <td class="m">{object.name}</td><td class="opt muted">{object.kind}</td>
-            <td class="n">{object.kind === 'source' || object.kind === 'function' ? '-' : count(object.rows)}</td>
-            <td class={tone(object)} class:w={object.warning}>
+            <td class="n">
+              {#if object.kind === 'table'}<TableRows name={String(object.name)} records={records.get(object.topic) ?? null} />
+              {:else}{object.kind === 'materialized view' ? count(object.rows) : '-'}{/if}
+            </td>
+            <td class={tone(object)} class:w={object.warning || object.reason}>
               {object.state}{object.reason && !object.warning ? `: ${String(object.reason)}` : ''}
               <Warning text={object.warning ? String(object.warning) : null} />
             </td>
