@@ -108,7 +108,8 @@ class ViewStatementsTest(NodeTest):
         """Property: each client is told of unbounded state when an object is created, but not when it is reloaded unchanged."""
         node = self.start()
         joined = "CREATE SINK {} AS SELECT a.v FROM e a JOIN e b USING (id)"
-        grouped = "CREATE MATERIALIZED VIEW {} AS SELECT owner, count(*) FROM e GROUP BY owner"
+        grouped = "CREATE SINK {} AS SELECT owner, count(*) FROM e GROUP BY owner"
+        self.assertEqual(node.psql(grouped.format("totals").replace("SINK", "MATERIALIZED VIEW")).stderr, "")
         self.assertRegex(node.psql(joined.format("j1")).stderr, '^WARNING: .*unbounded state: step ".*join on id.*ttl')
         self.assertRegex(node.psql(grouped.format("g1")).stderr, '^NOTICE: .*each new key: step "group by owner"')
         self.assertEqual(node.psql("SET client_min_messages = warning", grouped.format("g2")).stderr, "")

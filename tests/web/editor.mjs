@@ -323,7 +323,6 @@ describe('editor', () => {
     await check_page(page, 'sql-chart');
     await fill(page, 'Kind of chart', 'funnel');
     await click(page, 'Add to dashboard');
-    await shows(page, /grows with each new key/);
     await fill(page, 'Name of the dashboard', 'rooms');
     await shows(page, /already exists/);
     await fill(page, 'Name of the dashboard', 'counts');

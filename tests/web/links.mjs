@@ -93,7 +93,7 @@ describe('links and CSV', () => {
   test('growing state is reported', async () => {
     const statements = [
       "CREATE SOURCE visits (shopper int) WITH (topic = 'visits')",
-      'CREATE MATERIALIZED VIEW per_shopper AS SELECT shopper, count(*) FROM visits GROUP BY shopper',
+      'CREATE SINK per_shopper AS SELECT shopper, count(*) FROM visits GROUP BY shopper',
       'CREATE MATERIALIZED VIEW every_visit AS SELECT shopper FROM visits',
     ];
     const page = await fixture.page(link(statements.join('; ')));

@@ -121,6 +121,10 @@ GrowthMessage growth_message_of(const Object& object, const Catalog& catalog) {
   if (object.kind == ObjectKind::kMaterializedView && analysis.of_result(*object.physical_plan) > fastest.growth)
     fastest = {nullptr, analysis.of_result(*object.physical_plan)};
   if (fastest.growth == Growth::kBounded) return {};
+  // One entry per group is what such a view is for, and a ttl would change its totals.
+  if (object.kind == ObjectKind::kMaterializedView && fastest.growth == Growth::kPerKey && fastest.step != nullptr &&
+      fastest.step->kind == PlanNode::Kind::kGroup)
+    return {};
   const std::string subject = fmt::format("{} \"{}\"", name_of(object.kind), object.name);
   const std::string keeps = fastest.step == nullptr ? "it keeps all result rows"
                                                     : fmt::format("step \"{}\" keeps {}", abbreviated_step(*fastest.step),
