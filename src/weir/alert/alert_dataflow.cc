@@ -83,7 +83,7 @@ AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::S
       clock_(metadata_, longest_delay_us(inputs_)),
       inheritance_(definition_, metadata_),
       evidence_(definition_, inputs_, metadata_),
-      firings_(definition_.name, definition_.plan->schema, metadata_),
+      firings_(definition_.name, definition_.plan->schema, metadata_, definition_.key),
       outbox_(definition_, firings_),
       notifier_(definition_, tracker_, firings_, outbox_, metadata_) {}
 

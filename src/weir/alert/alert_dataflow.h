@@ -56,6 +56,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
   std::vector<Firing> firings(size_t limit, const FiringFilter& filter = {}) const { return firings_.newest(limit, filter); }
   std::optional<Firing> firing(uint64_t id) const;
+  const FiringStore& firing_store() const { return firings_; }
   const PeriodStore& periods() const { return periods_; }
   size_t unsent() const { return firings_.pending_count(); }
   // As of the last published epoch.
@@ -88,6 +89,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void enable_cuts() override { has_cuts_ = true; }
   void on_restored() override;
   std::vector<streams::Table*> result_tables() override;
+  void publish_replicated(uint64_t epoch) override { firings_.mark_changed(); }
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }

@@ -44,6 +44,8 @@ Result<void> set_firing_filter(alert::FiringFilter& filter, std::string_view nam
     using enum alert::FiringFilter::Messages;
     WEIR_TRY(const uint32_t bits, firing_filter_bits(name, value, {"email", "webhook"}));
     filter.messages = bits == 1 ? kEmail : bits == 2 ? kWebhook : kAny;
+  } else if (name == "key") {
+    filter.key = value;
   } else {
     const char* const end = value.data() + value.size();
     auto parsed = std::from_chars(value.data(), end, filter.after_appeared);

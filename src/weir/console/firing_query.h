@@ -10,7 +10,7 @@
 
 namespace weir::console {
 
-inline constexpr std::string_view kFiringFilters[] = {"state", "kind", "messages", "after"};
+inline constexpr std::string_view kFiringFilters[] = {"state", "kind", "messages", "key", "after"};
 
 // `name` is one of kFiringFilters. Errors: kInvalidArgument.
 Result<void> set_firing_filter(alert::FiringFilter& filter, std::string_view name, std::string_view value);

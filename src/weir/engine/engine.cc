@@ -26,6 +26,7 @@
 #include "weir/engine/status/mirror_watch.h"
 #include "weir/engine/status/object_flow.h"
 #include "weir/engine/status/object_warnings.h"
+#include "weir/engine/system/firing_sampler.h"
 #include "weir/engine/system/system_views.h"
 
 namespace weir::engine {
@@ -107,7 +108,7 @@ Task<Result<void>> Engine::open() {
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
-  state.system_views.start(*this);
+  state.system_views.start(*this, state.deployment);
   state.failover.limit_statements_after(stop);
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
     state.directory_export.check();
@@ -314,15 +315,20 @@ Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size
   const Names with_sources = co_await state.privileges.with_visible_inputs(&caller, readable);
   std::vector<alert::Firing> found;
   for (const std::string& name : readable) {
-    std::vector<alert::Firing> some = listed_firings(*state.deployment, name, limit, filter, with_sources.contains(name));
+    std::vector<alert::Firing> some;
+    if (filter.key) {
+      WEIR_CO_TRY(some, co_await search_firings(&state.context, state.deployment, name, limit, filter));
+      const streams::JobStatus status = state.deployment->status(name);
+      for (alert::Firing& firing : some) explain_wait(firing, status, with_sources.contains(name));
+    } else {
+      some = listed_firings(*state.deployment, name, limit, filter, with_sources.contains(name));
+    }
     std::ranges::move(some, std::back_inserter(found));
   }
   for (const alert::Firing* const test : state.alert_tester.visible_to(caller)) {
-    if ((alert.empty() || test->alert == alert) && alert::matches_filter(*test, filter)) found.push_back(*test);
+    if ((alert.empty() || test->alert == alert) && !filter.key && alert::matches_filter(*test, filter)) found.push_back(*test);
   }
-  std::ranges::sort(found, [](const alert::Firing& a, const alert::Firing& b) {
-    return std::pair(b.appeared, static_cast<int64_t>(a.id)) < std::pair(a.appeared, static_cast<int64_t>(b.id));
-  });
+  std::ranges::sort(found, alert::is_listed_before);
   if (found.size() > limit) found.resize(limit);
   if (state.privileges.is_restricted(caller)) {
     const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);

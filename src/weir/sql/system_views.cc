@@ -1,5 +1,7 @@
 #include "weir/sql/system_views.h"
 
+#include <set>
+
 #include "weir/base/assert.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/system_relations.h"
@@ -29,6 +31,10 @@ mirrors=16312 mirror:text source:text state:text topics:int4 lag_records error:t
 mirror_partitions=16313 topic:text partition:int4 mirror:text state:text end_offset source_end_offset lag_records error:text
   warning:text is_stale:bool
 mirror_skipped=16314 mirror:text kind:text name:text reason:text needs_attention:bool is_stale:bool
+firings=16320 alert:text firing_id:text kind:text state:text key:jsonb data:jsonb triggered_at:timestamptz due_at:timestamptz
+  updated_at:timestamptz resolved_at:timestamptz reported_in:text error:text
+deliveries=16321 alert:text firing_id:text number:int4 message_id:text kind:text channel:text recipient:text subject:text
+  state:text key:jsonb data:jsonb due_at:timestamptz completed_at:timestamptz attempts:int4 error:text
 )";
 
 ObjectPtr views_without_watermarks() {
@@ -49,7 +55,21 @@ bool is_system_view(const Catalog& catalog, std::string_view name) {
   return is_system_view(name) && !catalog.all().contains(name);
 }
 
+bool reads_firings(const Catalog& catalog, std::vector<std::string> names, ReadDepth depth) {
+  for (std::set<std::string> seen; !names.empty();) {
+    const auto [name, is_new] = seen.insert(std::move(names.back()));
+    names.pop_back();
+    const ObjectPtr* const object = catalog.all().find(*name);
+    if (object == nullptr && is_firing_view(*name)) return true;
+    if (object == nullptr || !is_new) continue;
+    if (depth == ReadDepth::kAllInputs || (*object)->kind == ObjectKind::kView || (*object)->kind == ObjectKind::kFunction)
+      names.insert(names.end(), (*object)->reads.begin(), (*object)->reads.end());
+  }
+  return false;
+}
+
 size_t system_view_key_size(std::string_view name) {
+  if (is_firing_view(name)) return name == kFiringsView ? 2 : 3;
   if (name == "weir.consumer_lag" || name == "weir.mirror_skipped") return 3;
   return name == "weir.partitions" || name == "weir.disks" || name == "weir.watermarks" || name == "weir.mirror_partitions" ? 2
                                                                                                                             : 1;

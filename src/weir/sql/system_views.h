@@ -5,7 +5,9 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "weir/sql/catalog.h"
 
@@ -22,6 +24,14 @@ extern const std::string_view kSystemViewColumns;
 inline constexpr std::string_view kViewsWithWatermarks = "weir.views#2";
 inline std::string_view system_view_of_leaf(std::string_view leaf) { return leaf == kViewsWithWatermarks ? "weir.views" : leaf; }
 ObjectPtr views_without_watermarks();
+
+// These two have no is_stale, and the permissions of the alerts instead of that on the cluster.
+inline constexpr std::string_view kFiringsView = "weir.firings";
+inline constexpr std::string_view kDeliveriesView = "weir.deliveries";
+inline bool is_firing_view(std::string_view name) { return name == kFiringsView || name == kDeliveriesView; }
+enum class ReadDepth : uint8_t { kInlined, kAllInputs };  // kInlined follows only plain views and functions
+// Whether one of `names` is such a view, or reads one.
+bool reads_firings(const Catalog& catalog, std::vector<std::string> names, ReadDepth depth);
 
 // Whether `name` is the qualified name of a system view.
 bool is_system_view(std::string_view name);

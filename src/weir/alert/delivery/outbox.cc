@@ -21,6 +21,7 @@ std::string sequence_name(const FiringRecord& record, size_t number) {
 void skip_message(FiringRecord& record, size_t number, TimestampUs now) {
   Firing& firing = record.firing;
   const Message& message = firing.messages[number];
+  record.deliveries[number].is_unknown = true;
   if (firing.state != Firing::State::kFailed) {
     firing.last_error = firing.state == Firing::State::kUnknown ? firing.last_error + ", " : std::string(kNotRepeated);
     firing.last_error += message.is_email ? message.to : "the webhook of message " + message.id;  // a URL may be secret
@@ -35,6 +36,8 @@ void complete_message(FiringRecord& record, size_t number, const std::optional<s
   Firing& firing = record.firing;
   record.deliveries[number].is_complete = true;
   record.deliveries[number].has_headers = false;
+  record.deliveries[number].completed_at = now;
+  record.deliveries[number].error = failure.value_or("");
   // One failed message fails the firing, whatever the outcome of the others.
   if (failure) {
     record.deliveries[number].has_failed = true;
@@ -155,6 +158,7 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   Delivery& delivery = record.deliveries[ref.message];
   firing.attempts = std::max(firing.attempts, ++delivery.attempts);
   delivery.is_sending = false;
+  delivery.error = outcome.reason;
   if (outcome.kind == SendOutcome::Kind::kSent) {
     complete_message(record, ref.message, std::nullopt, now);
   } else if (outcome.kind == SendOutcome::Kind::kRejected) {

@@ -7,6 +7,10 @@
 
 namespace weir::alert {
 
+bool is_listed_before(const Firing& a, const Firing& b) {
+  return std::pair(b.appeared, static_cast<int64_t>(a.id)) < std::pair(a.appeared, static_cast<int64_t>(b.id));
+}
+
 bool matches_filter(const Firing& firing, const FiringFilter& filter) {
   using enum FiringFilter::Messages;
   const bool follows = std::pair(firing.appeared, static_cast<int64_t>(filter.after_id)) <

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
 
 namespace weir::alert {
 
@@ -18,8 +20,11 @@ struct FiringFilter {
   // Only the firings that follow this one in the list. The default precedes all firings.
   int64_t after_appeared = INT64_MAX;
   uint64_t after_id = 0;
+  // See FiringStore::key_text(). Only a search applies it; matches_filter() does not know the key columns.
+  std::optional<std::string> key = {};
 };
 
+bool is_listed_before(const Firing& a, const Firing& b);
 bool matches_filter(const Firing& firing, const FiringFilter& filter);
 
 }  // namespace weir::alert

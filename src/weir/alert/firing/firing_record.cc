@@ -24,6 +24,10 @@ constexpr uint8_t kSkipsOnDoubt = 128;
 // The flags of the extension.
 constexpr int8_t kIsLive = 1;
 constexpr int8_t kHasNotifierFields = 2;
+// The flags of a message's outcome.
+constexpr uint8_t kOutcomeFailed = 1;
+constexpr uint8_t kOutcomeUnknown = 2;
+constexpr uint8_t kOutcomeWithdrawn = 4;
 
 void add_count(Writer& writer, size_t count) { writer.unsigned_varint(static_cast<uint32_t>(count)); }
 void add_text(Writer& writer, std::string_view text) {
@@ -62,7 +66,7 @@ void add_extension(Writer& writer, const FiringRecord& record) {
                                    firing.resolved_at != 0 || record.is_held || record.sequence != 0;
   writer.i8(static_cast<int8_t>((record.is_live ? kIsLive : 0) | (has_notifier_fields ? kHasNotifierFields : 0)));
   if (has_notifier_fields) {
-    writer.i8(static_cast<int8_t>(firing.kind));
+    writer.i8(static_cast<int8_t>(firing.kind == Firing::Kind::kReminder ? Firing::Kind::kFiring : firing.kind));
     writer.i8(record.is_held ? 1 : 0);
     for (const int64_t number :
          {static_cast<int64_t>(firing.count), static_cast<int64_t>(firing.reported_in), firing.resolved_at, record.sequence})
@@ -86,7 +90,6 @@ void add_extension(Writer& writer, const FiringRecord& record) {
   for (const Evidence& evidence : firing.evidence) writer.unsigned_varint(evidence.topic);
 }
 
-// The topics at the end are read only if the evidence was.
 void take_extension(Reader& reader, FiringRecord& record) {
   Firing& firing = record.firing;
   const int8_t flags = reader.i8();
@@ -110,11 +113,46 @@ void take_extension(Reader& reader, FiringRecord& record) {
       value = take_text(reader);
     }
   }
-  if (firing.evidence.empty()) return;
+}
+
+// The topics are kept only if the evidence, whose stored form is `records`, was decoded.
+void take_topics(Reader& reader, Firing& firing, std::string_view records) {
+  if (firing.evidence.empty()) {
+    const uint32_t topics = reader.unsigned_varint();
+    for (uint32_t left = topics; left > 0 && !reader.failed(); --left) take_text(reader);
+    for (size_t left = topics < 2 ? 0 : parse_evidence(records).size(); left > 0; --left) (void)reader.unsigned_varint();
+    return;
+  }
   for (uint32_t left = reader.unsigned_varint(); left > 0 && !reader.failed(); --left)
     firing.topics.emplace_back(take_text(reader));
   if (firing.topics.size() < 2) return;
   for (Evidence& evidence : firing.evidence) evidence.topic = reader.unsigned_varint();
+}
+
+// Release 0.4.0 ignores this part. It has the exact state and kind, because the earlier fields hold only values which that
+// release can name.
+void add_outcomes(Writer& writer, const FiringRecord& record) {
+  writer.i8(static_cast<int8_t>(record.firing.state));
+  writer.i8(static_cast<int8_t>(record.firing.kind));
+  for (const Delivery& delivery : record.deliveries) {
+    writer.integer(static_cast<uint8_t>((delivery.has_failed ? kOutcomeFailed : 0) | (delivery.is_unknown ? kOutcomeUnknown : 0) |
+                                        (delivery.is_withdrawn ? kOutcomeWithdrawn : 0)));
+    writer.varlong(delivery.completed_at);
+    add_text(writer, delivery.error);
+  }
+}
+
+void take_outcomes(Reader& reader, FiringRecord& record) {
+  record.firing.state = static_cast<Firing::State>(reader.i8());
+  record.firing.kind = static_cast<Firing::Kind>(reader.i8());
+  for (Delivery& delivery : record.deliveries) {
+    const auto flags = reader.integer<uint8_t>();
+    delivery.has_failed = (flags & kOutcomeFailed) != 0;
+    delivery.is_unknown = (flags & kOutcomeUnknown) != 0;
+    delivery.is_withdrawn = (flags & kOutcomeWithdrawn) != 0;
+    delivery.completed_at = reader.varlong();
+    delivery.error = take_text(reader);
+  }
 }
 
 // A record without the extension stores only the sum of its messages' attempts.
@@ -126,6 +164,20 @@ void spread_attempts(FiringRecord& record) {
 }
 
 }  // namespace
+
+DeliveryOutcome outcome_of(const FiringRecord& record, size_t message) {
+  using enum Firing::State;
+  const Delivery& delivery = record.deliveries[message];
+  if (!delivery.is_complete) return {kPending, 0};
+  const TimestampUs at = delivery.completed_at != 0 ? delivery.completed_at : record.firing.updated_at;
+  if (delivery.is_withdrawn) return {kWithdrawn, at};
+  if (delivery.has_failed) return {kFailed, at};
+  if (delivery.completed_at != 0) return {delivery.is_unknown ? kUnknown : kSent, at};
+  // An earlier release stored only the worst outcome of the firing's messages.
+  const Firing::State worst = record.firing.state;
+  if (worst == kSent || worst == kPending) return {kSent, at};
+  return {record.deliveries.size() == 1 ? worst : kUnknown, at};
+}
 
 // A firing must get the same ID after a retry, a crash or a replay, so this hash must never change.
 uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared) {
@@ -178,7 +230,7 @@ Row decode_named_row(std::string_view bytes, const columnar::Schema& schema) {
 std::string bytes_of(const FiringRecord& record) {
   const Firing& firing = record.firing;
   Writer writer;
-  writer.i8(static_cast<int8_t>(firing.state));
+  writer.i8(static_cast<int8_t>(firing.state == Firing::State::kWithdrawn ? Firing::State::kCancelled : firing.state));
   writer.i64(firing.due);
   writer.i64(firing.updated_at);
   writer.u32(firing.attempts);
@@ -198,6 +250,7 @@ std::string bytes_of(const FiringRecord& record) {
     if (!message.html.empty()) add_text(writer, message.html);
   }
   add_extension(writer, record);
+  add_outcomes(writer, record);
   return std::string(as_text(writer.view()));
 }
 
@@ -233,6 +286,8 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool wit
   }
   if (reader.remaining() > 0) {
     take_extension(reader, record);
+    take_topics(reader, firing, evidence);
+    if (reader.remaining() > 0) take_outcomes(reader, record);
   } else {
     spread_attempts(record);
   }

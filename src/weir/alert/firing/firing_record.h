@@ -24,9 +24,12 @@ struct Delivery {
   bool is_complete = false;  // sent or failed permanently
   bool has_headers = false;  // the message's headers are stored until its delivery is complete
   uint32_t attempts = 0;
-  bool has_failed = false;  // stored only if the record has a deduplication key
+  bool has_failed = false;
   bool is_sending = false;  // an attempt may have begun, and its outcome is not recorded
   bool is_withdrawn = false;
+  bool is_unknown = false;       // completed although the receiver may not have the message
+  TimestampUs completed_at = 0;  // wall clock; 0 if release 0.4.0 or earlier completed it
+  std::string error = {};        // of the last attempt, if that failed
 };
 
 struct FiringRecord {
@@ -43,6 +46,12 @@ struct FiringRecord {
   FiringKey key() const { return {firing.appeared, firing.id}; }
   bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_complete); }
 };
+
+struct DeliveryOutcome {
+  Firing::State state;       // kPending, kSent, kFailed, kUnknown or kWithdrawn
+  TimestampUs completed_at;  // 0 while pending
+};
+DeliveryOutcome outcome_of(const FiringRecord& record, size_t message);
 
 // `generation` is the number of edits of the alert.
 uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared);

@@ -19,26 +19,33 @@ FiringKey key_at(std::string_view storage_key) {
   return {~time_of(storage_key), static_cast<uint64_t>(time_of(storage_key.substr(kTimeBytes)))};
 }
 
-// The first byte of a record is its state.
+// The first byte of a record is its state, except that a withdrawn firing has that of a canceled one.
 bool record_matches(std::string_view storage_key, std::string_view bytes, const FiringFilter& filter) {
-  if ((filter.states >> static_cast<uint8_t>(bytes.front()) & 1U) == 0) return false;
-  if (filter.messages == FiringFilter::Messages::kIgnored && filter.kinds == UINT32_MAX) return true;
+  const auto state = static_cast<Firing::State>(bytes.front());
+  const uint32_t possible = 1U << std::to_underlying(state) |
+                            (state == Firing::State::kCancelled ? 1U << std::to_underlying(Firing::State::kWithdrawn) : 0);
+  if ((filter.states & possible) == 0) return false;
+  if ((filter.states & possible) == possible && filter.messages == FiringFilter::Messages::kIgnored && filter.kinds == UINT32_MAX)
+    return true;
   return matches_filter(parse_record(key_at(storage_key), bytes, false).firing, filter);
 }
 
 }  // namespace
 
-FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& metadata)
+FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& metadata, const std::vector<size_t>& key)
     : alert_(std::move(alert)),
       schema_(std::move(schema)),
       waiting_("waiting", Table::Order::kSorted),
       pending_("outbox", Table::Order::kSorted),
       history_("history", Table::Order::kSorted, kHistory, metadata),
-      cancelled_("cancelled", Table::Order::kSorted, kCancelled, metadata) {}
+      cancelled_("cancelled", Table::Order::kSorted, kCancelled, metadata) {
+  for (const size_t column : key) key_columns_.push_back(schema_->fields[column].name);
+}
 
 void FiringStore::put(const FiringRecord& record) {
   const std::string storage_key = storage_key_of(record.key());
   const std::string bytes = bytes_of(record);
+  mark_changed();
   written_bytes_ += bytes.size();
   const bool is_waiting = record.firing.state == Firing::State::kWaiting || record.is_held;
   if (!is_waiting) waiting_.erase(storage_key);
@@ -64,7 +71,10 @@ std::optional<FiringRecord> FiringStore::find(const FiringKey& key) const {
   return bytes ? std::optional(parse_record(key, *bytes)) : find_open(key);
 }
 
-void FiringStore::erase_waiting(const FiringKey& key) { waiting_.erase(storage_key_of(key)); }
+void FiringStore::erase_waiting(const FiringKey& key) {
+  mark_changed();
+  waiting_.erase(storage_key_of(key));
+}
 
 std::optional<FiringRecord> FiringStore::find_open(const FiringKey& key, bool with_details) const {
   const std::string storage_key = storage_key_of(key);
@@ -168,6 +178,46 @@ std::optional<TimestampUs> FiringStore::evicted_before() const {
     });
   }
   return oldest;
+}
+
+void FiringStore::visit_range(size_t range, FunctionRef<void(const FiringKey&, std::string_view)> visit) const {
+  // These tables never spill, so their rows stay in place.
+  std::vector<std::pair<FiringKey, std::string_view>> found;
+  for (const Table* table : all_tables()) {
+    table->scan_range(range, [&](std::string_view storage_key, std::string_view bytes) {
+      found.emplace_back(key_at(storage_key), bytes);
+      return true;
+    });
+  }
+  std::ranges::sort(found, {}, [](const auto& one) { return one.first.id; });
+  for (size_t i = 0, end = 0; i < found.size(); i = end) {
+    const auto& [key, bytes] = found[i];
+    while (end < found.size() && found[end].first.id == key.id) ++end;
+    // A record that was written again may be in two tables.
+    const std::optional<FiringRecord> current = end - i > 1 ? find(key) : std::nullopt;
+    visit(key, current ? std::string_view(bytes_of(*current)) : bytes);
+  }
+}
+
+FiringStore::Revision FiringStore::revision() const {
+  if (revision_ == nullptr) revision_ = std::make_shared<char>();
+  return revision_;
+}
+
+Row FiringStore::key_of(const Row& row) const {
+  Row key;
+  for (const std::string& name : key_columns_) {
+    const auto found = std::ranges::find(row, name, &Row::value_type::first);
+    if (found != row.end()) key.push_back(*found);
+  }
+  return key;
+}
+
+std::string FiringStore::key_text(const Row& row) const {
+  std::string text;
+  for (const auto& [name, value] : key_of(row)) text.append(value.is_null() ? "" : columnar::text_of(value)).push_back(',');
+  if (!text.empty()) text.pop_back();
+  return text;
 }
 
 std::vector<Table*> FiringStore::tables() {

@@ -7,6 +7,7 @@
 // - The history is bounded by kHistory. Canceled firings can be numerous and are bounded separately, by kCancelled.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,8 +23,8 @@ class FiringStore {
   static constexpr BoundedTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
   static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
 
-  // `schema` describes the alert's rows.
-  FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& metadata);
+  // `schema` describes the alert's rows, and `key` lists its key columns.
+  FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& metadata, const std::vector<size_t>& key = {});
 
   // Stores the record in the table for its state.
   void put(const FiringRecord& record);
@@ -54,6 +55,20 @@ class FiringStore {
   // Firings that appeared before this time may have been evicted. Returns nullopt if the history is complete.
   std::optional<TimestampUs> evicted_before() const;
 
+  // Visits the stored records of one of streams::kRanges ranges, by ascending ID. A firing never changes its range.
+  void visit_range(size_t range, FunctionRef<void(const FiringKey&, std::string_view bytes)> visit) const;
+  // Expires when a firing changes, or the store is destroyed.
+  using Revision = std::weak_ptr<const void>;
+  Revision revision() const;
+  // Call it after tables() were changed from outside.
+  void mark_changed() { revision_.reset(); }
+
+  const std::vector<std::string>& key_columns() const { return key_columns_; }
+  // The key columns that `row` has. The row of an earlier definition may lack some.
+  Row key_of(const Row& row) const;
+  // Their values as text, separated by commas.
+  std::string key_text(const Row& row) const;
+
   std::vector<streams::Table*> tables();
 
  private:
@@ -61,6 +76,8 @@ class FiringStore {
 
   std::string alert_;
   columnar::SchemaPtr schema_;
+  std::vector<std::string> key_columns_;
+  mutable std::shared_ptr<const void> revision_;
   // Each table is sorted newest first.
   streams::Table waiting_;
   streams::Table pending_;

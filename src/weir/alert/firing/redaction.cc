@@ -26,9 +26,12 @@ void redact_secrets(Firing& firing) {
     message.headers.clear();
     if (!message.has_default_body) message.body = kHidden;
   }
-  if (firing.last_error.empty()) return;
-  const std::string status = status_in(firing.last_error);
-  firing.last_error = status.empty() ? std::string(kHidden) : status;
+  firing.last_error = redacted_error(firing.last_error);
+}
+
+std::string redacted_error(std::string_view error) {
+  const std::string status = status_in(error);
+  return status.empty() && !error.empty() ? std::string(kHidden) : status;
 }
 
 std::string without_response(std::string_view reason) {

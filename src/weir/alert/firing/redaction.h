@@ -13,6 +13,8 @@ namespace weir::alert {
 inline constexpr std::string_view kHidden = "(hidden)";
 
 void redact_secrets(Firing& firing);
+// Reduces a webhook's error to its status code.
+std::string redacted_error(std::string_view error);
 // Removes the receiver's response text from a webhook's failure reason, for logging.
 std::string without_response(std::string_view reason);
 

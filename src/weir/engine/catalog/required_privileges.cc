@@ -21,6 +21,9 @@ namespace {
 using auth::Permission;
 using sql::ObjectKind;
 
+// Only an ACL for all topics matches this name.
+constexpr std::string_view kEveryAlert = "*";
+
 std::string_view verb_of(Permission permission) {
   switch (permission) {
     case Permission::kDescribe: return "describe";
@@ -77,7 +80,7 @@ class PrivilegeList {
         add(Permission::kRead, object != nullptr ? object->topic : name.substr(sql::kTopicsSchema.size()), via_object);
         continue;
       }
-      if (sql::is_system_view(catalog_, name)) add(Permission::kDescribe, name, via_object, true);
+      if (sql::is_system_view(catalog_, name) && !sql::is_firing_view(name)) add(Permission::kDescribe, name, via_object, true);
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);
@@ -101,9 +104,21 @@ class PrivilegeList {
   // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
   void add_dependencies(const sql::Object& object) {
     read(object.reads);
+    add_stored_firings(object);
     add_source_topics(object);
     if (object.kind == ObjectKind::kSink && !object.topic.empty()) add(Permission::kWrite, object.topic);
     add_dead_letters(object);
+  }
+
+  // A query gets only the firings that its user may read. A job gets those of all alerts, including future ones.
+  void add_stored_firings(const sql::Object& object) {
+    const bool has_job =
+        object.kind == ObjectKind::kMaterializedView || object.kind == ObjectKind::kSink || object.kind == ObjectKind::kAlert;
+    if (!has_job || !sql::reads_firings(catalog_, object.reads, sql::ReadDepth::kInlined)) return;
+    add(Permission::kRead, std::string(kEveryAlert));
+    for (const auto& [name, other] : catalog_.all()) {
+      if (other->kind == ObjectKind::kAlert) add(Permission::kRead, name, object.name);
+    }
   }
 
   void add_source_topics(const sql::Object& object) {
@@ -173,6 +188,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       if (!one.is_skipped) required.add_source_topics(*made);
       if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
         required.add(Permission::kWrite, made->topic);
+      if (!one.is_skipped) required.add_stored_firings(*made);
       if (!one.is_skipped) required.add_dead_letters(*made);
       if (const auto* const sink = std::get_if<sql::CreateSink>(&one.what)) required.add_subjects(sink->sink);
       if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
@@ -254,6 +270,12 @@ Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& pri
             fmt::format("permission denied for \"{}\": {} is not authorized to describe the cluster{}",
                         privilege.via_object.empty() ? privilege.name : privilege.via_object, principal,
                         remedy(caller.principal, privilege))};
+  }
+  if (privilege.name == kEveryAlert && privilege.permission == Permission::kRead) {
+    return {ErrorCode::kTopicAuthorizationFailed,
+            fmt::format("permission denied: {} is not authorized to read all alerts, which a stored query over their firings "
+                        "requires; grant read on topic '*'",
+                        principal)};
   }
   if (!privilege.via_object.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,

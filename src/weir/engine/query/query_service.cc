@@ -297,7 +297,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   std::vector<std::string> stored = query->inputs();
   std::erase_if(stored, [&](const std::string& name) { return store_.objects().definitions.source(name) != nullptr; });
   co_await deployment_->load(std::move(stored), kLoadTimeMax, control->token());
-  const Result<void> sampled = co_await system_views_.prepare(query->inputs(), control->token());
+  const AlertScope scope = co_await system_views_.scope_of(&query->inputs(), &privileges_, &queries->caller);
+  const Result<void> sampled = co_await system_views_.prepare(query->inputs(), scope, control->token());
   WEIR_CO_CHECK(control->check());
   WEIR_CO_CHECK(sampled);
   std::vector<streams::SourceDefinition> sources;
@@ -317,8 +318,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       catalog.set_session(session_of(queries->request));
       query->computation().add_system_table(input, std::move(catalog));
     } else if (system_views_.contains(name)) {
-      query->warn(system_views_.warning(name));
-      query->computation().add_snapshot(input, system_views_.view(name).pin());
+      query->warn(system_views_.warning(name, scope));
+      query->computation().add_snapshot(input, system_views_.view(name, scope).pin());
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
       WEIR_CO_CHECK(check_as_planned(*statement->plan, name, store_.objects().catalog));
       sources.emplace_back(*source).name = name;

@@ -50,8 +50,7 @@ bool SampledView::apply(Sample sample) {
   std::string buffer;
   for (SampledRow& row : sample.rows) {
     WEIR_ASSERT(row.cells.size() + 1 == fields.size(), view_.name(), row.cells.size());
-    std::string key;
-    for (const size_t column : view_.definition().key) columnar::append_key(key, {fields[column].type, row.cells[column]});
+    const std::string key = key_of(row);
     if (!keys.insert(key).second) continue;
     row.is_stale = row.is_stale || row.unread != 0;
     if (const auto bytes = row.unread != 0 || row.is_provisional ? published.peek(key, buffer) : std::nullopt) {
@@ -78,12 +77,39 @@ bool SampledView::apply(Sample sample) {
   });
   feed(removed.finish());
   update(rows.finish());
+  publish();
+  return is_complete;
+}
 
+void SampledView::apply_changes(std::vector<SampledRow> rows, const std::vector<SampledRow>& removed) {
+  columnar::BatchBuilder batch(schema_);
+  std::string buffer;
+  for (const SampledRow& row : removed) {
+    if (const auto bytes = view_.row_table().peek(key_of(row), buffer)) (void)columnar::read_row(*bytes, batch, -1);
+    if (batch.is_full()) feed(batch.finish());
+  }
+  feed(batch.finish());
+  for (SampledRow& row : rows) {
+    WEIR_ASSERT(row.cells.size() == schema_->fields.size(), view_.name(), row.cells.size());
+    for (size_t i = 0; i < row.cells.size(); ++i) batch.column(i).add_value({schema_->fields[i].type, std::move(row.cells[i])});
+    batch.end_row();
+    if (batch.is_full()) update(batch.finish());
+  }
+  update(batch.finish());
+  publish();
+}
+
+std::string SampledView::key_of(const SampledRow& row) const {
+  std::string key;
+  for (const size_t column : view_.definition().key) columnar::append_key(key, {schema_->fields[column].type, row.cells[column]});
+  return key;
+}
+
+void SampledView::publish() {
   const streams::Frontier at{.epoch = ++epoch_, .positions = {}};
   while (view_.finish_epoch(at) != streams::Step::kDone) {
   }
   view_.publish(at);
-  return is_complete;
 }
 
 void SampledView::update(const columnar::Batch& batch) {

@@ -18,10 +18,14 @@ class SampledView {
   streams::View& view() { return view_; }
   // Publishes the sample as one epoch. Returns false if a row is stale or may be missing.
   bool apply(Sample sample);
+  // For a view without is_stale: publishes one epoch that upserts `rows` and deletes the keys that `removed` begin with.
+  void apply_changes(std::vector<SampledRow> rows, const std::vector<SampledRow>& removed);
   // Adds the rows that a job stored before a restart, as stale rows. They stand in for those that cannot be read yet.
   void restore(const streams::Table& stored);
 
  private:
+  std::string key_of(const SampledRow& row) const;
+  void publish();
   SampledRow stale_row(std::string_view bytes) const;
   // Passes the rows of `batch` that differ from the published ones to the view.
   void update(const columnar::Batch& batch);

@@ -10,8 +10,10 @@
 #include "weir/base/amounts.h"
 #include "weir/base/assert.h"
 #include "weir/engine/catalog/object_store.h"
+#include "weir/engine/catalog/privileges.h"
 #include "weir/engine/object_status.h"
 #include "weir/engine/system/cluster_samples.h"
+#include "weir/engine/system/firing_sampler.h"
 #include "weir/engine/system/object_samples.h"
 #include "weir/engine/system/sampled_view.h"
 #include "weir/engine/view_warnings.h"
@@ -19,6 +21,7 @@
 #include "weir/streams/state/spill.h"
 #include "weir/streams/view/snapshot_publisher.h"
 #include "weir/streams/view/view_publication.h"
+#include "weir/streams/view/view_snapshot.h"
 
 namespace weir::engine {
 namespace {
@@ -27,6 +30,9 @@ namespace {
 constexpr Duration kSamplePauseMin = 1s;
 constexpr Duration kSamplePauseMax = 5s;
 constexpr Duration kSamplingAfterRead = 10s;
+constexpr Duration kAlertLoadCheck = 50ms;
+// The first sample of many firings is expensive, and later ones are not.
+constexpr Duration kFiringSamplingAfterRead = 60s;
 constexpr Duration kFirstSampleWaitMax = 30s;
 // Rows are stale after this time even if no sample has failed yet.
 constexpr Duration kSampleAgeMax = 15s;
@@ -40,6 +46,7 @@ struct SystemViews::Relation {
 
   const std::string name;
   SampledView rows;
+  AlertScope scope;
   bool is_subscribed = false;
   MonoTime read_until;
   bool is_sampling = false;
@@ -56,7 +63,8 @@ SystemViews::SystemViews(EngineContext& context, const ObjectStore& store)
 
 SystemViews::~SystemViews() = default;
 
-void SystemViews::start(const Engine& engine) {
+void SystemViews::start(const Engine& engine, CurrentReads deployment) {
+  deployment_ = deployment;
   engine_ = &engine;
   started_at_ = context_.env.executor.now();
   for (const auto& [name, relation] : relations_) ensure_sampling(*relation);
@@ -66,24 +74,31 @@ Task<void> SystemViews::close() { (void)co_await tasks_.join(); }
 
 bool SystemViews::contains(std::string_view name) const { return sql::is_system_view(store_.objects().catalog, name); }
 
-SystemViews::Relation& SystemViews::relation(const std::string& name) {
-  std::unique_ptr<Relation>& found = relations_[name];
+SystemViews::RelationKey SystemViews::key_of(std::string_view name, const AlertScope& scope) {
+  return {std::string(name), sql::is_firing_view(name) ? scope : std::nullopt};
+}
+
+SystemViews::Relation& SystemViews::relation(const std::string& name, const AlertScope& scope) {
+  const RelationKey key = key_of(name, scope);
+  std::unique_ptr<Relation>& found = relations_[key];
   if (found != nullptr) return *found;
   found = std::make_unique<Relation>(name);
+  found->scope = key.second;
   found->rows.view().publication().publisher()->set_retention(&context_.snapshots);
   return *found;
 }
 
 void SystemViews::ensure_sampling(Relation& relation) {
   if (engine_ == nullptr || context_.stop.stop_requested() || std::exchange(relation.is_sampling, true)) return;
-  tasks_.spawn(&SystemViews::run_sampler, this, &relation);
+  tasks_.spawn(sql::is_firing_view(relation.name) ? &SystemViews::run_firing_sampler : &SystemViews::run_sampler, this,
+               &relation);
 }
 
 streams::View* SystemViews::subscribe(const std::string& name, const streams::Table& stored) {
   Relation& wanted = relation(name);
   wanted.is_subscribed = true;
   // A job whose spilled rows cannot be read fails in its first epoch.
-  if (!wanted.was_sampled) (void)streams::catch_spill_failure([&] { wanted.rows.restore(stored); });
+  if (!wanted.was_sampled && !sql::is_firing_view(name)) (void)streams::catch_spill_failure([&] { wanted.rows.restore(stored); });
   ensure_sampling(wanted);
   return wanted.has_sample ? &wanted.rows.view() : nullptr;
 }
@@ -134,15 +149,52 @@ Task<void> SystemViews::run_sampler(SystemViews* self, Relation* relation) {
   relation->is_sampling = relation->has_attempt = relation->has_sample = false;
 }
 
-Task<Result<void>> SystemViews::prepare(std::vector<std::string> names, runtime::StopToken stop) {
+Task<void> SystemViews::run_firing_sampler(SystemViews* self, Relation* relation) {
+  EngineContext& context = self->context_;
+  runtime::Executor& executor = context.env.executor;
+  FiringSampler sampler(context, *self->deployment_, relation->rows, relation->scope);
+  const auto is_wanted = [&] { return relation->is_subscribed || executor.now() < relation->read_until; };
+  for (Duration pause = 1ms; co_await runtime::sleep_until(executor, executor.now() + pause, context.stop.token());) {
+    if (!is_wanted()) {
+      relation->has_attempt = relation->has_sample = false;
+      co_await sampler.clear();
+      if (!is_wanted()) break;
+    }
+    FiringSampler::Outcome outcome = co_await sampler.refresh();
+    co_await streams::prepare_snapshot(&context.env, relation->rows.view().snapshots(), relation->name, context.stop.token());
+    if (context.stop.stop_requested()) break;
+    relation->problem = std::move(outcome.problem);
+    pause = kAlertLoadCheck;
+    if (outcome.is_loading && !relation->has_sample) continue;
+    if (relation->problem.empty()) relation->complete_at = executor.now();
+    relation->has_attempt = relation->was_sampled = true;
+    if (!std::exchange(relation->has_sample, true)) self->on_ready_();
+    context.notifier.notify();
+    pause = kSamplePauseMin;
+  }
+  relation->is_sampling = false;
+  if (relation->scope && !context.stop.stop_requested()) self->relations_.erase(key_of(relation->name, relation->scope));
+}
+
+Task<AlertScope> SystemViews::scope_of(const std::vector<std::string>* names, Privileges* privileges,
+                                       const auth::Caller* caller) const {
+  if (!privileges->is_restricted(*caller) || std::ranges::none_of(*names, sql::is_firing_view)) co_return std::nullopt;
+  std::vector<std::string> alerts;
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (entry.kind == sql::ObjectKind::kAlert) alerts.push_back(entry.name);
+  }
+  co_return co_await privileges->allowed(caller, auth::Permission::kRead, std::move(alerts));
+}
+
+Task<Result<void>> SystemViews::prepare(std::vector<std::string> names, AlertScope scope, runtime::StopToken stop) {
   std::erase_if(names, [&](const std::string& name) { return !contains(name); });
   runtime::Executor& executor = context_.env.executor;
   const MonoTime wait_until = executor.now() + kFirstSampleWaitMax;
   for (;;) {
     const Relation* pending = nullptr;
     for (const std::string& name : names) {
-      Relation& wanted = relation(name);
-      wanted.read_until = executor.now() + kSamplingAfterRead;
+      Relation& wanted = relation(name, scope);
+      wanted.read_until = executor.now() + (sql::is_firing_view(name) ? kFiringSamplingAfterRead : kSamplingAfterRead);
       ensure_sampling(wanted);
       if (!wanted.has_attempt)
         pending = &wanted;
@@ -150,17 +202,17 @@ Task<Result<void>> SystemViews::prepare(std::vector<std::string> names, runtime:
         co_return fail(ErrorCode::kUnavailable, fmt::format("cannot read system view \"{}\": {}", wanted.name, wanted.problem));
     }
     if (pending == nullptr) co_return Result<void>();
+    const std::string timeout = fmt::format(
+        "cannot read system view \"{}\": {}", pending->name,
+        sql::is_firing_view(pending->name) ? "an alert is still being loaded; see SHOW JOBS" : "the cluster does not respond");
     const Result<void> woken = co_await context_.notifier.waiting.wait(executor, Deadline::at(wait_until), stop);
     if (!woken && stop.stop_requested()) co_return woken;
-    if (!woken || executor.now() >= wait_until) {
-      co_return fail(ErrorCode::kUnavailable,
-                     fmt::format("cannot read system view \"{}\": the cluster does not respond", pending->name));
-    }
+    if (!woken || executor.now() >= wait_until) co_return fail(ErrorCode::kUnavailable, timeout);
   }
 }
 
-const streams::View& SystemViews::view(std::string_view name) const {
-  const auto found = relations_.find(name);
+const streams::View& SystemViews::view(std::string_view name, const AlertScope& scope) const {
+  const auto found = relations_.find(key_of(name, scope));
   WEIR_ASSERT(found != relations_.end(), name);
   return found->second->rows.view();
 }
@@ -174,8 +226,8 @@ std::string SystemViews::staleness(const Relation& relation) const {
              : fmt::format("had its last complete refresh {} ago", duration_text(age));
 }
 
-std::string SystemViews::warning(std::string_view name) const {
-  const auto found = relations_.find(name);
+std::string SystemViews::warning(std::string_view name, const AlertScope& scope) const {
+  const auto found = relations_.find(key_of(name, scope));
   const std::string age = found == relations_.end() ? "" : staleness(*found->second);
   if (age.empty()) return "";
   const std::string& problem = found->second->problem;
@@ -197,7 +249,7 @@ std::vector<std::string> SystemViews::stale_inputs_of(std::string_view object) c
     } else {
       std::string age;
       for (const auto& [leaf, relation] : relations_) {
-        if (age.empty() && relation->name == name) age = staleness(*relation);
+        if (age.empty() && relation->name == name && !relation->scope) age = staleness(*relation);
       }
       if (!age.empty()) found.push_back(fmt::format("is stale: it reads system view \"{}\", which {}", name, age));
     }

@@ -10,12 +10,15 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "weir/base/callback.h"
+#include "weir/engine/catalog/visible_objects.h"
 #include "weir/engine/context.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::admin {
@@ -25,6 +28,10 @@ class RecordTimes;
 namespace weir::engine {
 
 class ObjectStore;
+class Privileges;
+
+// The alerts whose firings a query may read; nullopt for all. Queries with the same scope share their rows.
+using AlertScope = std::optional<Names>;
 
 class SystemViews {
  public:
@@ -32,7 +39,7 @@ class SystemViews {
   ~SystemViews();
 
   // Nothing is sampled before this call, so that all stored jobs can subscribe first.
-  void start(const Engine& engine);
+  void start(const Engine& engine, CurrentReads deployment);
   // Call it after EngineContext::stop was triggered.
   Task<void> close();
 
@@ -45,31 +52,38 @@ class SystemViews {
   streams::View* subscribe(const std::string& name, const streams::Table& stored);
   void clear_subscriptions();
 
+  // The scope of a query that reads `names`.
+  Task<AlertScope> scope_of(const std::vector<std::string>* names, Privileges* privileges, const auth::Caller* caller) const;
   // Waits until the system views among `names` can be read. Errors: kUnavailable, kCancelled.
-  Task<Result<void>> prepare(std::vector<std::string> names, runtime::StopToken stop);
+  Task<Result<void>> prepare(std::vector<std::string> names, AlertScope scope, runtime::StopToken stop);
   // Requires a successful prepare().
-  const streams::View& view(std::string_view name) const;
+  const streams::View& view(std::string_view name, const AlertScope& scope) const;
   // The warning for a query that reads the view. Empty if all of its rows are current.
-  std::string warning(std::string_view name) const;
+  std::string warning(std::string_view name, const AlertScope& scope) const;
   // The ends of the warnings for an object that reads stale system views, directly or through other objects.
   std::vector<std::string> stale_inputs_of(std::string_view object) const;
 
  private:
   struct Relation;
 
-  Relation& relation(const std::string& name);
+  using RelationKey = std::pair<std::string, AlertScope>;
+
+  static RelationKey key_of(std::string_view name, const AlertScope& scope);
+  Relation& relation(const std::string& name, const AlertScope& scope = {});
   void ensure_sampling(Relation& relation);
   static Task<void> run_sampler(SystemViews* self, Relation* relation);
+  static Task<void> run_firing_sampler(SystemViews* self, Relation* relation);
   // Empty unless the view is being sampled and is stale.
   std::string staleness(const Relation& relation) const;
 
   EngineContext& context_;
   const ObjectStore& store_;
   const Engine* engine_ = nullptr;
+  std::optional<CurrentReads> deployment_;
   MonoTime started_at_;
   Callback<> on_ready_;
   std::unique_ptr<admin::RecordTimes> record_times_;
-  std::map<std::string, std::unique_ptr<Relation>, std::less<>> relations_;
+  std::map<RelationKey, std::unique_ptr<Relation>> relations_;
   runtime::TaskGroup tasks_;
 };
 
