@@ -386,10 +386,11 @@ Result<std::unique_ptr<SinkConnector>> make_postgres_sink(Context& context, cons
     return fail(SqlState::kNameTooLong, fmt::format("the name \"{}\" is longer than the {} bytes that PostgreSQL allows", name,
                                                     kTargetIdentifierBytesMax));
   }
+  const ExistingRows by_default = rows.keeps_deleted_rows ? ExistingRows::kKeep : ExistingRows::kDefault;
   WEIR_TRY(const std::string choice, options.choice("existing_rows", {"keep", "delete"}));
   const ExistingRows chosen = choice == "keep" ? ExistingRows::kKeep : ExistingRows::kDelete;
   return std::make_unique<PostgresSink>(context, rows, std::move(server), std::move(names->front()),
-                                        options.has("existing_rows") ? chosen : ExistingRows::kDefault);
+                                        options.has("existing_rows") ? chosen : by_default);
 }
 
 }  // namespace weir::connect

@@ -151,7 +151,7 @@ bool CommitOutbox::finish_step(uint64_t epoch, columnar::TimestampUs now) {
   if (is_closed && has_room && closed_changes().table().size() > 0) {
     const columnar::Batch batch = closed_changes().take(std::min(kOutboxChunkBytes, step_bytes_));
     // The erased changes occupy memory until the epoch is stored.
-    moved_bytes_ += 2 * (add_chunk(batch) + batch.rows * streams::kMapEntryBytes);
+    moved_bytes_ += batch.rows == 0 ? kOutboxChunkBytes : 2 * (add_chunk(batch) + batch.rows * streams::kMapEntryBytes);
     state_.commit_rows += batch.rows;
     ++progress_;
   } else if (is_closed && closed_changes().table().size() == 0 && !nonce_.empty()) {

@@ -70,6 +70,7 @@ columnar::Batch NetChanges::take(size_t bytes_max) {
       if (taken[i].weight > 0) chosen = &taken[i];
     }
     const int64_t sign = chosen->weight > 0 ? 1 : -1;
+    if (sign < 0 && rows_.keeps_deleted_rows) continue;
     const Result<void> read = columnar::read_row(chosen->row(), builder, rows_.key ? sign : chosen->weight);
     WEIR_ASSERT(read.has_value(), rows_.name);
   }

@@ -60,6 +60,7 @@ bool writes_only_net_changes(const streams::SinkDefinition& sink) {
 
 std::string SinkRows::layout_text() const {
   std::string text = std::string(is_append_only ? " append" : "") + (can_resume ? " resume" : "") + (has_states ? " states" : "");
+  if (keeps_deleted_rows) text += " keep";
   for (const size_t column : key.value_or(std::vector<size_t>())) text += " " + std::to_string(column);
   return text;
 }
@@ -72,7 +73,8 @@ SinkRows rows_of(const streams::SinkDefinition& sink) {
           .key = sink.key && !sink.key->empty() ? sink.key : std::nullopt,
           .is_append_only = sink.connector->is_append_only && !follows_retractions,
           .can_resume = sink.connector->can_resume,
-          .has_states = sink.writes_expired_rows && !writes_only_net_changes(sink)};
+          .has_states = sink.writes_expired_rows && !writes_only_net_changes(sink),
+          .keeps_deleted_rows = sink.keeps_deleted_rows};
 }
 
 Result<CommitPolicy> commit_policy_of(const streams::SinkDefinition& sink) {

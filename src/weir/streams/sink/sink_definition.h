@@ -28,6 +28,7 @@ struct SinkDefinition {
   bool writes_expired_rows = false;  // `plan` computes a view with a ttl, and each row is written before its tombstone
   std::string table_prefix = {};     // precedes the table names of a BatchOutbox
   std::optional<std::vector<size_t>> named_key = {};  // without `key`: the record key, which several rows may share
+  bool keeps_deleted_rows = false;                    // on_delete = 'keep': the target keeps the last version of each key
 
   const std::optional<std::vector<size_t>>& record_key() const { return key ? key : named_key; }
 };

@@ -76,6 +76,7 @@ std::string TopicSink::plan_text() const {
   for (const size_t column : definition_.record_key().value_or(std::vector<size_t>())) text += fmt::format(" {}", column);
   if (definition_.text) text += fmt::format(" text {}", *definition_.text);
   if (definition_.writes_dead_letters) text += " dead letters";
+  if (definition_.keeps_deleted_rows) text += " without deletions";
   if (definition_.is_transactional) text += " in transactions";
   return text + encoder_text(definition_.encoder.get()) + "\n" + state_text_of(*definition_.plan);
 }
@@ -277,6 +278,7 @@ Step TopicSink::finish_graph_epoch(const Frontier& at) {
 }
 
 void TopicSink::emit_change(std::string key, const std::string* before, std::string* after) {
+  if (after == nullptr && definition_.keeps_deleted_rows) return;
   if (!writes_change_events(definition_))
     return outbox_->add(std::move(key), after == nullptr ? std::nullopt : std::optional(std::move(*after)));
   const auto row = [](const std::string* json) { return json == nullptr ? std::string_view() : *json; };

@@ -16,8 +16,8 @@ namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kSinkTopicOptions[] = {"topic", "format",           "key",      "partitions", "transactional",
-                                                  "ttl",   "allowed_lateness", "on_change"};
+constexpr std::string_view kSinkTopicOptions[] = {"topic", "format",           "key",       "partitions", "transactional",
+                                                  "ttl",   "allowed_lateness", "on_change", "on_delete"};
 constexpr std::string_view kTableTopicOptions[] = {"topic", "format", "partitions", kIdleTimeoutOption};
 constexpr int32_t kPartitionsMax = 100'000;
 
@@ -33,7 +33,8 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
-  } else if (is_sink ? is_format_option(option) || option.name.text == "key" : option.name.text == kIdleTimeoutOption) {
+  } else if (is_sink ? is_format_option(option) || option.name.text == "key" || option.name.text == "on_delete"
+                     : option.name.text == kIdleTimeoutOption) {
     return {};
   } else if (option.name.text == "partitions") {
     const auto partitions = parse_integer<int32_t>(value, {.min = 1, .max = kPartitionsMax});

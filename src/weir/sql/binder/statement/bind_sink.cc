@@ -15,6 +15,7 @@
 #include "weir/sql/binder/statement/sink_key.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/ops/rank/top_n_final.h"
 
 namespace weir::sql {
@@ -95,6 +96,29 @@ Result<void> set_named_sink_key(const StatementContext& context, const Option& o
   return {};
 }
 
+// Alerts evict old firings, which a sink would delete from its target too. Such a sink therefore has no default.
+Result<void> bind_on_delete(const StatementContext& context, const Option* option, CreateSink& result) {
+  const SourceText& text = context.text;
+  if (option == nullptr) {
+    if (!reads_firings(context.catalog, result.object->reads, ReadDepth::kAllInputs)) return {};
+    return text.error_at(context.at, SqlState::kInvalidObjectDefinition,
+                         "a sink that reads firings requires parameter \"on_delete\", because alerts evict old firings",
+                         "add WITH (on_delete = 'keep') to keep their rows in the target, or 'delete' to remove them");
+  }
+  const auto rejected = [&](std::string_view hint) {
+    return text.error_at(option->value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid value for parameter \"on_delete\": \"{}\"", option->value.text), hint);
+  };
+  streams::SinkDefinition& sink = result.sink;
+  if (option->value.text == "delete") return {};
+  if (option->value.text != "keep") return rejected("expected keep or delete");
+  if (!sink.key || sink.key->empty()) return rejected("it requires a query with a key; select all key columns of its inputs");
+  if (sink.connector != nullptr && sink.connector->options.connector.value != "postgres")
+    return rejected("only topics and PostgreSQL tables support it");
+  sink.keeps_deleted_rows = true;
+  return {};
+}
+
 }  // namespace
 
 bool is_append_only(const PlanNode& plan, const Catalog& catalog) {
@@ -170,6 +194,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   result.sink.idle_default = idle_default_of(context.catalog);
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;
+  WEIR_CHECK(bind_on_delete(context, find_option(statement.options, "on_delete"), result));
   if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
   return Prepared{"CREATE SINK", std::move(result)};
 }

@@ -45,7 +45,7 @@ Result<std::shared_ptr<streams::ConnectorSinkDefinition>> bind_connector_sink(co
   WEIR_TRY(sink->options, bind_connector_options(text, statement.options));
   WEIR_TRY(sink->dead_letter_topic, bind_sink_dead_letter_topic(text, statement));
   std::erase_if(sink->options.others, [&](const streams::ConnectorOption& option) {
-    return option.name == "on_error" || option.name == "dead_letter_topic" ||
+    return option.name == "on_error" || option.name == "on_delete" || option.name == "dead_letter_topic" ||
            is_state_option(*find_option(statement.options, option.name));
   });
   return sink;
