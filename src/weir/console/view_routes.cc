@@ -132,7 +132,9 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
         .field("unit", object.unit)
         .field("sql", object.sql);
     line.field("job", null_if_empty(object.job_name)).field("owner", null_if_empty(object.job_owner));
-    line.key("warnings").array(object.warnings).field("rows", object.rows).field("state", state_of(object));
+    line.key("warnings").array(object.warnings);
+    line.field("rows", object.kind == sql::ObjectKind::kTable ? std::nullopt : std::optional(object.rows));
+    line.field("state", state_of(object));
     line.field("reason", null_if_empty(reason_of(object)));
     if (object.connector) line.key("connector").raw(json_of_connector(*object.connector));
     if (object.dead_letters) line.field("dead_letters", *object.dead_letters);

@@ -68,7 +68,7 @@ Task<Result<engine::ViewRows>> Lists::objects() {
     if (object.kind == sql::ObjectKind::kIndex) continue;  // a part of its view
     rows.text(object.name)
         .text(std::string(name_of(object.kind)))
-        .integer(static_cast<int64_t>(object.rows))
+        .integer_or_null(object.kind == sql::ObjectKind::kTable ? -1 : static_cast<int64_t>(object.rows))
         .text(std::string(state_of(object)));
     rows.text_or_null(reason_of(object)).text_or_null(fmt::format("{}", fmt::join(object.warnings, "\n")));
     rows.json(object.connector ? json_of_connector(*object.connector) : "null");

@@ -17,7 +17,7 @@ export interface SqlObject {
   state: string;
   reason: string | null;
   warnings: string[];
-  rows: number;
+  rows: number | null;
   connector?: {
     name: string;
     state: string;
