@@ -30,6 +30,8 @@ const kSystemViews = [
   'jobs',
   'mirror_partitions',
   'mirror_skipped',
+  'firings',
+  'deliveries',
   'mirrors',
   'nodes',
   'partitions',
