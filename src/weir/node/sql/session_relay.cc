@@ -27,13 +27,14 @@ struct RelayDirection {
   }
 
   // True if `from` ended, false if `to` did. Pages of the buffer that no large result touches are never resident.
-  Task<bool> copy(size_t buffer_bytes) {
+  Task<bool> copy(runtime::Executor* executor, size_t buffer_bytes) {
     const auto buffer = std::make_unique_for_overwrite<std::byte[]>(buffer_bytes);
     for (;;) {
       const Result<size_t> count = co_await from->read_some({buffer.get(), buffer_bytes});
       if (count.value_or(0) == 0) co_return true;
       const Result<void> sent = co_await forward({buffer.get(), *count});
       if (!sent) co_return false;
+      if (*count == buffer_bytes) co_await runtime::yield(*executor);
     }
   }
 };
@@ -43,7 +44,7 @@ struct RelayDirection {
 Task<void> relay_requests(runtime::Executor* executor, pgwire::Connection* client, RelayDirection* requests,
                           bool* has_client_ended) {
   const Result<void> sent = co_await requests->forward(client->unread());
-  if (sent) *has_client_ended = co_await requests->copy(kRelayToProcessBytes);
+  if (sent) *has_client_ended = co_await requests->copy(executor, kRelayToProcessBytes);
   if (!*has_client_ended) co_return;
   (void)co_await runtime::sleep_until(*executor, executor->now() + kHalfCloseGrace, client->closing());
   requests->to->close();
@@ -115,7 +116,7 @@ Task<void> relay_session(runtime::Executor* executor, SqlSupervisor* supervisor,
   bool has_client_ended = false;
   runtime::TaskGroup requesting(*executor);
   requesting.spawn(&relay_requests, executor, client, &requests, &has_client_ended);
-  const bool has_process_ended = co_await responses.copy(kRelayToClientBytes);
+  const bool has_process_ended = co_await responses.copy(executor, kRelayToClientBytes);
 
   // A session ends normally after the client's Terminate or after an ErrorResponse of its own.
   const bool is_expected = has_client_ended || requests.messages.last_type() == static_cast<char>(pgwire::Request::kTerminate) ||
