@@ -1,6 +1,7 @@
 // Alerts in scenario "arrivals". The expected firings are computed from the generated events.
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -35,6 +36,30 @@ Rows silences(const std::vector<Event>& events, int64_t length_ms) {
     if (i + 1 == all.size() || all[i + 1][0] != all[i][0] || all[i + 1][1] - all[i][1] > length_ms) rows.push_back(all[i]);
   }
   return rows;
+}
+
+// The alert `turns` has one row for each k, and two keys. Each row must fire once: after its own delay, and after the cooldown of
+// the row that appeared before it.
+void expect_rows_in_turn(System& system, const std::vector<Event>& events) {
+  constexpr int64_t kDelayUs = 3'000'000;
+  constexpr int64_t kCooldownUs = 2'000'000;
+  std::set<Row> all;
+  for (const Event& event : events) all.insert({event.key});
+  system.expect_soon("wrong-row-firings", (kDelayUs + std::ssize(all) * kCooldownUs) / 1000, [&] {
+    std::vector<alert::Firing> firings = system.firings("turns");
+    std::ranges::sort(firings, {}, [](const alert::Firing& one) { return std::pair(one.appeared, one.due); });
+    std::map<int64_t, int64_t> cooldown_ends;
+    Rows fired;
+    for (const alert::Firing& firing : firings) {
+      int64_t& end = cooldown_ends[number_of(firing.row[1].second)];
+      const int64_t due = std::max(firing.appeared + kDelayUs, end);
+      if (firing.due != due) violate("wrong-row-delay", fmt::format("due at {} instead of {}", firing.due, due));
+      end = due + kCooldownUs;
+      if (firing.state == alert::Firing::State::kSent) fired.push_back({number_of(firing.row[0].second)});
+    }
+    std::ranges::sort(fired);
+    return difference(fired, Rows(all.begin(), all.end()));
+  });
 }
 
 }  // namespace
@@ -81,7 +106,9 @@ void run_silence_alert(Trial& trial) {
   EventSource source(trial, system, {.idle_timeout_ms = pick(trial.schedule, {15'000, 30'000}), .allows_far_clocks = false});
   source.play(
       {"CREATE ALERT watch AS SELECT k, (extract(epoch FROM max(at)) * 1000)::bigint AS last_ms FROM events GROUP BY k "
-       "HAVING max(at) < now() - INTERVAL '12 seconds' KEY (k)"});
+       "HAVING max(at) < now() - INTERVAL '12 seconds' KEY (k); "
+       "CREATE ALERT turns AS SELECT k, k % 2 AS parity, count(*) FROM events GROUP BY k "
+       "KEY (parity) DELAY '3 seconds' COOLDOWN '2 seconds'"});
   // A fault of the broker can prolong a pause beyond the timeout. Then only the final silence is certain.
   const bool is_exact = source.possibly_late(kDayMs).empty();
   const Rows required = silences(source.events(), is_exact ? kSilenceMs + 2 * kAlertResolutionMs : kDayMs);
@@ -94,6 +121,7 @@ void run_silence_alert(Trial& trial) {
                        return std::ranges::includes(fired, required) ? "" : difference(fired, required);
                      });
   if (is_exact) system.expect_soon("wrong-backtest", 0, [&] { return difference(system.backtest("watch"), fired); });
+  expect_rows_in_turn(system, source.events());
 }
 
 }  // namespace weir::sim::arrivals

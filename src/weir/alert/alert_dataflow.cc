@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/alert/metadata_table.h"
 #include "weir/base/assert.h"
@@ -130,6 +130,7 @@ std::string AlertDataflow::plan_text() const {
   std::string text = fmt::format("alert 1\n{}delay {} cooldown {} key", streams::text_of(*definition_.plan), definition_.delay_us,
                                  definition_.cooldown_us);
   for (const size_t column : definition_.key) text += fmt::format(" {}", column);
+  if (definition_.row_key) text += fmt::format(" rows {}", fmt::join(*definition_.row_key, " "));
   return text;
 }
 
@@ -141,6 +142,7 @@ std::vector<streams::Table*> AlertDataflow::tables() {
   add(firings_.tables());
   add({&view_rows_.table(), &inheritance_.table(), &cut_rows_.table()});
   add(periods_.tables());
+  if (definition_.row_key) add(tracker_.row_tables());
   return all;
 }
 
@@ -171,7 +173,7 @@ void AlertDataflow::update_progress(bool is_held) {
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
   const bool waits_for_time = rows_.has_deferred() || !cut_rows_.is_empty() || !view_rows_.is_empty() || tracker_.next_timer() ||
-                              graph_.next_event_timer() || notifier_.next_timer() || !periods_.is_known();
+                              graph_.next_event_timer() || notifier_.next_timer() || !periods_.is_known() || outbox_.is_held();
   return outbox_.has_changed() || notifier_.needs_review(now) || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
 
@@ -232,7 +234,7 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
     case Stage::kBegin:
-      if (begin_tick()) return Step::kMoreOutput;
+      if (begin_tick(at)) return Step::kMoreOutput;
       break;
     case Stage::kRows: take_chunk(); return Step::kMoreOutput;
     case Stage::kChunk: feed_chunk(); return Step::kMoreOutput;
@@ -244,6 +246,7 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   view_rows_.end();
   if (!has_event_time_) inheritance_.end_replay(until_);
   if (until_ >= inheritance_.replay_end() && !periods_.is_known()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
+  if (until_ >= inheritance_.replay_end()) outbox_.on_progress(clock_.is_idle() ? at.now : until_, at.now);
   inheritance_.expire(until_);
   outbox_.mark_stored();
   last_epoch_at_ = at.now;
@@ -309,9 +312,11 @@ TimestampUs AlertDataflow::notifier_tick() const {
 }
 
 // Returns false if there is nothing to do until event time advances.
-bool AlertDataflow::begin_tick() {
+bool AlertDataflow::begin_tick(const Frontier& at) {
   const TimestampUs with_rows = std::min(
       {rows_.next().value_or(kNever), cut_rows_.next_tick().value_or(kNever), view_tick_.value_or(kNever), graph_timer_tick()});
+  if (until_ >= inheritance_.replay_end() && with_rows > inheritance_.replay_end()) inheritance_.pass_rows_to(tracker_);
+  apply_transitions(at);
   const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
   const TimestampUs next = std::min({with_rows, with_timers, notifier_tick()});
   if (next > until_) return false;
@@ -369,20 +374,25 @@ void AlertDataflow::finish_graph_epoch(const Frontier& at) {
 
 void AlertDataflow::apply_key_changes(const Frontier& at) {
   const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
-  const auto on_changed = [&](const std::string& key, const std::string& row) {
-    const bool is_replay = tick_ <= inheritance_.replay_end();
-    if (row.empty() && !is_replay) notifier_.check(key, moment(at));
-    if (tracker_.stores_rows() && !notifier_.is_observed()) periods_.on_changed(key, row, tick_, is_replay);
-  };
+  const bool is_replay = tick_ <= inheritance_.replay_end();
   const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
   for (size_t i = 0; i < kTransitionsMax && tracker_.has_changes() && firings_.written_bytes() < bytes_max; ++i) {
-    for (KeyTracker::Transition& transition : tracker_.transitions(tick_, 1, history_of, on_changed))
-      apply_transition(std::move(transition), at);
+    const KeyTracker::ChangedKey changed = tracker_.apply_next_change(tick_, inheritance_.generation(), history_of);
+    if (!is_replay) notifier_.on_changed(changed, moment(at));
+    if (tracker_.stores_rows() && !notifier_.is_observed()) periods_.on_changed(changed.key, changed.row, tick_, is_replay);
+    apply_transitions(at);
+    // A firing whose silence has ended has a record while it is still behind others in the queue.
+    for (const FiringKey& removed : changed.removed) {
+      if (const auto left = firings_.find_open(removed, false); left && left->firing.state == Firing::State::kWaiting)
+        apply_transition({KeyAction::kCancel, changed.key, removed.appeared, left->firing.due, {}, removed.id}, at);
+    }
   }
   if (!tracker_.has_changes()) stage_ = Stage::kTimers;
 }
 
 void AlertDataflow::fire_due_timers(const Frontier& at) {
+  if (tick_ >= timers_from_) inheritance_.pass_rows_to(tracker_);
+  apply_transitions(at);
   const std::optional<TimestampUs> end = tracker_.next_timer();
   if (!end || *end > tick_ || tick_ < timers_from_) {
     if (notifier_tick() == tick_) return notifier_.expire_timers(moment(at));
@@ -391,24 +401,34 @@ void AlertDataflow::fire_due_timers(const Frontier& at) {
   }
   const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
   for (size_t i = 0; i < kTransitionsMax && tracker_.next_timer() == end && firings_.written_bytes() < bytes_max; ++i) {
-    for (KeyTracker::Transition& transition : tracker_.expire_timers(*end, 1)) apply_transition(std::move(transition), at);
+    tracker_.expire_next_timer();
+    apply_transitions(at);
   }
 }
 
-void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Frontier& at) {
-  const FiringKey key{transition.appeared,
-                      firing_id(definition_.name, inheritance_.generation(), transition.key, transition.appeared)};
-  std::optional<FiringRecord> record;
-  if (transition.action == KeyAction::kWait) {
-    record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared}, .is_live = !has_event_time_ || live_tick_ == tick_};
-    if (definition_.skips_history && tick_ <= inheritance_.replay_end()) record->is_live = true;
-  } else {
-    record = firings_.find_open(key);
-    WEIR_ASSERT(record, key.id);
+void AlertDataflow::apply_transitions(const Frontier& at) {
+  while (const std::optional<KeyTracker::Transition> transition = tracker_.take_transition()) {
+    if (transition->action == KeyAction::kEndCooldown)
+      inheritance_.end_cooldown(transition->key, transition->due);
+    else
+      apply_transition(*transition, at);
+  }
+}
+
+void AlertDataflow::apply_transition(const KeyTracker::Transition& transition, const Frontier& at) {
+  FiringKey key{transition.appeared, transition.id};
+  if (key.id == 0) key.id = firing_id(definition_.name, inheritance_.generation(), transition.key, key.appeared);
+  std::optional<FiringRecord> record = firings_.find_open(key);
+  if (!record || record->firing.state != Firing::State::kWaiting) {
+    WEIR_ASSERT(transition.action == KeyAction::kWait && !transition.row.empty(), key.id);
+    record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared},
+                          .is_live = !has_event_time_ || live_tick_ >= key.appeared};
+    if (definition_.skips_history && key.appeared <= inheritance_.replay_end()) record->is_live = true;
   }
   Firing& firing = record->firing;
   firing.due = transition.due;
   const std::string_view missed = transition.action == KeyAction::kFire ? missed_reason(*record, at.now) : std::string_view();
+  if (!missed.empty()) tracker_.end_cooldown(transition.key, firing.due, firing.due);
   // A replay adds no history; the inherited history covers that period.
   const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.stores_rows());
   if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);

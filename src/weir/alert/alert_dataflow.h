@@ -64,8 +64,11 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   Outbox& outbox() { return outbox_; }
   // For a backtest: no firing is missed, and `observer` gets the outcomes instead of the history and the outbox.
   void observe(FiringObserver& observer) { notifier_.observe(observer); }
-  // Replaces the silences of the definition. They apply from the next firing on.
-  void set_silences(const std::vector<Silence>& silences) { notifier_.set_silences(silences); }
+  // Takes the silences, which apply from the next firing on, and the withdrawals of `changed`.
+  void set_controls(const Definition& changed) {
+    notifier_.set_silences(changed.silences);
+    notifier_.set_withdrawals(changed.withdrawals);
+  }
 
   const std::string& name() const override { return definition_.name; }
   streams::DataflowKind kind() const override { return streams::DataflowKind::kAlert; }
@@ -112,13 +115,14 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void advance_event_time(const streams::Frontier& at);
   // The tick in which the result of the plan next changes without input.
   TimestampUs graph_timer_tick() const;
-  bool begin_tick();
+  bool begin_tick(const streams::Frontier& at);
   void take_chunk();
   void feed_chunk();
   void finish_graph_epoch(const streams::Frontier& at);
   void apply_key_changes(const streams::Frontier& at);
   void fire_due_timers(const streams::Frontier& at);
-  void apply_transition(KeyTracker::Transition transition, const streams::Frontier& at);
+  void apply_transitions(const streams::Frontier& at);
+  void apply_transition(const KeyTracker::Transition& transition, const streams::Frontier& at);
   std::string_view missed_reason(const FiringRecord& record, TimestampUs now) const;
   // The tick in which the next timer of the notifier expires.
   TimestampUs notifier_tick() const;

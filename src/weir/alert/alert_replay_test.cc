@@ -45,7 +45,7 @@ struct Notified {
 };
 
 // The reference implementation: evaluates every second.
-std::set<Notified> expected(const Log& log, const Definition& definition, TimestampUs until) {
+std::set<Notified> expected(const Log& log, const Definition& definition, TimestampUs until, const std::set<Notified>& missed) {
   std::map<int64_t, std::map<TimestampUs, std::vector<std::string>>> users;
   for (const auto& events : log) {
     for (const ShopEvent& event : events) users[event.user][(event.time / kSecondUs + 1) * kSecondUs].push_back(event.kind);
@@ -71,7 +71,7 @@ std::set<Notified> expected(const Log& log, const Definition& definition, Timest
       was_present = is_present;
       if (due != now) continue;
       notified.insert({user, since, due});
-      cooldown_until = now + definition.cooldown_us;
+      if (!missed.contains({user, since, due})) cooldown_until = now + definition.cooldown_us;
       due = 0;
     }
   }
@@ -215,6 +215,7 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
     }
 
     std::set<Notified> notified;
+    std::set<Notified> overdue;
     std::map<std::string, size_t> ids;
     for (const Firing& firing : world.part->firings(100'000)) {
       const int64_t user = std::get<int64_t>(firing.row.at(0).second.datum);
@@ -231,6 +232,7 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
           break;
         case Firing::State::kMissed:
           ++missed;
+          overdue.insert({user, firing.appeared, firing.due});
           EXPECT_FALSE(is_received);
           EXPECT_LT(firing.due, world.now - AlertDataflow::kLateMaxUs);
           break;
@@ -239,7 +241,7 @@ TEST(AlertReplay, same_firings_however_the_log_is_read) {
       }
       if (is_received) EXPECT_GT(firing.due, kLast - 5 * kSecondUs - AlertDataflow::kLateMaxUs) << "an old one was sent";
     }
-    EXPECT_EQ(notified, expected(world.log, world.definition, world.places.watermark));
+    EXPECT_EQ(notified, expected(world.log, world.definition, world.places.watermark, overdue));
     for (const auto& [address, all] : world.received) EXPECT_EQ(all.size(), ids[address]) << "an id that belongs to no firing";
   }
   EXPECT_GT(sent, 20u);

@@ -1,6 +1,7 @@
 // The definition of an alert, which the engine builds from a bound CREATE ALERT statement.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,12 +27,16 @@ struct NotificationPolicy {
   int64_t group_wait_us = 0;     // 0 without grouping
   int64_t hourly_limit = 0;      // 0 for no limit
   std::string time_zone = {};    // of the times in texts for people; empty for UTC
+  bool withdraws_on_resolve = false;
+  int64_t reminder_us = 0;  // 0 without reminders
 };
 
 struct Definition {
   std::string name;
   streams::PlanPtr plan;    // a result row fires once it has existed for `delay_us`
-  std::vector<size_t> key;  // the columns of the plan that identify a firing
+  std::vector<size_t> key;  // the columns of the plan that share a cooldown
+  // Set if a key can have several rows, each with its own firing: the further columns that identify one, or none if unknown.
+  std::optional<std::vector<size_t>> row_key = {};
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
   // Firings due before this time are kMissed. Set when the alert replaced another without AlertDataflow::inherit().
@@ -40,7 +45,8 @@ struct Definition {
   std::string text;                         // the statement as written
   NotificationPolicy policy = {};
   bool skips_history = false;          // of the records from before the start, only rows that still exist then fire
-  std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_silences()
+  std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_controls()
+  std::vector<Withdrawal> withdrawals = {};
 };
 
 }  // namespace weir::alert

@@ -1,4 +1,4 @@
-// A silence: a period in which the firings of an alert, or those with certain values, are recorded but not notified.
+// Silences and withdrawals, with which a user keeps the firings of an alert, or those with certain values, from being notified.
 #pragma once
 
 #include <cstdint>
@@ -7,6 +7,7 @@
 
 namespace weir::alert {
 
+// A period in which firings are only recorded.
 struct Silence {
   struct Match {
     std::string column;
@@ -19,6 +20,14 @@ struct Silence {
   std::string user;            // "User:alice"; empty for this process or its owner
   std::string comment;
   friend bool operator==(const Silence&, const Silence&) = default;
+};
+
+// Removes the messages that were pending or queued at `at_us`.
+struct Withdrawal {
+  std::vector<Silence::Match> matches;
+  std::string firing;  // its ID; empty for any
+  int64_t at_us = 0;   // wall clock time
+  friend bool operator==(const Withdrawal&, const Withdrawal&) = default;
 };
 
 }  // namespace weir::alert

@@ -37,9 +37,9 @@ std::vector<std::string_view> firing_names_up_to(Enum last) {
 
 Result<void> set_firing_filter(alert::FiringFilter& filter, std::string_view name, std::string_view value) {
   if (name == "state") {
-    WEIR_TRY(filter.states, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::State::kUnknown)));
+    WEIR_TRY(filter.states, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::State::kWithdrawn)));
   } else if (name == "kind") {
-    WEIR_TRY(filter.kinds, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::Kind::kInput)));
+    WEIR_TRY(filter.kinds, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::Kind::kReminder)));
   } else if (name == "messages") {
     using enum alert::FiringFilter::Messages;
     WEIR_TRY(const uint32_t bits, firing_filter_bits(name, value, {"email", "webhook"}));

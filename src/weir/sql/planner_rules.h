@@ -66,6 +66,8 @@ struct PlannerRules {
   bool casts_array_elements = version >= 6;      // in ARRAY[...]::type[], each by itself
   bool replays_expiring_windows = version >= 6;  // a sink inlines the views that have them
 
+  bool tracks_alert_rows = version >= 7;  // each row of an alert's key has its own delay and firing
+
   // Functions follow PostgreSQL at the ends of their ranges and for rare template patterns; docs/internals/columnar.md lists
   // them.
   bool handles_edge_cases = version >= 7;

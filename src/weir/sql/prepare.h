@@ -43,7 +43,10 @@ struct CreateAlert {
   };
   ObjectPtr object;
   streams::PlanPtr plan;
-  std::vector<size_t> key;  // columns of the plan
+  std::vector<size_t> key;                          // columns of the plan
+  std::optional<std::vector<size_t>> row_key = {};  // see alert::Definition
+  bool withdraws_on_resolve = false;
+  int64_t reminder_us = 0;
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
   AlertKind kind = AlertKind::kIncident;
@@ -55,13 +58,15 @@ struct CreateAlert {
   bool skips_history = false;
   std::string time_zone = {};  // of its messages; empty for UTC
 };
-// ALTER ALERT ... SILENCE; or UNSILENCE, which has neither `duration_us` nor `until_us`.
+// ALTER ALERT ... SILENCE; or UNSILENCE or WITHDRAW, which have neither `duration_us` nor `until_us`.
 struct SetSilence {
   std::string name;
   std::string comment;
   std::optional<int64_t> duration_us = {};
   std::optional<int64_t> until_us = {};
   bool ends_all = false;
+  bool withdraws = false;
+  std::string firing = {};  // the ID of the firing to withdraw; empty for any
   // Columns, each with its values as text, or with none for NULL. Both are sorted.
   std::vector<std::pair<std::string, std::vector<std::string>>> matches = {};
 };

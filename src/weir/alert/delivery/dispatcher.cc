@@ -130,6 +130,7 @@ Task<void> Dispatcher::run(Dispatcher* self, Worker* worker) {
       slice.restart();
       continue;
     }
+    if (!outbox.is_wanted(next->ref)) continue;
     Message message = outbox.message(next->ref);
     std::string server = server_of(message);
     if (!worker->queue.try_start(server, *next, executor.now())) continue;

@@ -38,6 +38,7 @@ std::string default_webhook_body(const Firing& firing, std::string_view message_
   if (is_plain) return json.end_object().take();
   for (const char* const name : {"status", "dedup_key", "count", "rows", "resolved_at"})
     json.key(name).raw(json_of(*find_value(builtins, std::string("alert.") + name)));
+  if (firing.kind == Firing::Kind::kReminder) json.field("reminder", true);
   return json.field("test", firing.kind == Firing::Kind::kTest).end_object().take();
 }
 
@@ -99,6 +100,7 @@ std::string mail_subject(const Notification& notification, const Firing& firing,
   std::string subject = fill(text, row, EscapeMode::kLine);
   if (subject.empty()) subject = firing.alert;
   if (is_resolved && !own && !shows(text, {"title", "status"})) subject.insert(0, "[RESOLVED] ");
+  if (firing.kind == Firing::Kind::kReminder && !shows(text, {"title"})) subject.insert(0, "[REMINDER] ");
   if (firing.kind == Firing::Kind::kTest && !subject.starts_with("[TEST] ")) subject.insert(0, "[TEST] ");
   const std::string more =
       firing.count > 1 && !shows(text, {"title", "count"}) ? fmt::format(" (and {} more)", firing.count - 1) : "";

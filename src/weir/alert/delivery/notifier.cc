@@ -19,24 +19,6 @@ constexpr size_t kDedupKeyBytes = 16;
 constexpr std::string_view kSequenceKey = "message sequence";
 constexpr std::string_view kLastSummaryKey = "last summary";
 
-// Equal numerics may differ in their scale.
-std::string_view without_scale(std::string_view text, const columnar::Type& type) {
-  if (type.kind != columnar::TypeKind::kNumeric || !text.contains('.')) return text;
-  text = text.substr(0, text.find_last_not_of('0') + 1);
-  return text.ends_with('.') ? text.substr(0, text.size() - 1) : text;
-}
-
-bool silence_matches(const Silence& silence, const Row& row) {
-  return std::ranges::all_of(silence.matches, [&](const Silence::Match& match) {
-    const columnar::Value* const value = find_value(row, match.column);
-    if (value == nullptr || value->is_null()) return value != nullptr && match.values.empty();
-    const std::string text = text_of(*value);
-    return std::ranges::any_of(match.values, [&](const std::string& one) {
-      return without_scale(one, value->type) == without_scale(text, value->type);
-    });
-  });
-}
-
 // Only what a later message needs, because the history may have evicted the firing by then.
 std::string row_record_bytes(const FiringRecord& record, uint64_t count) {
   return bytes_of(FiringRecord{.firing = {.due = record.firing.due, .count = count}, .row = record.row, .schema = record.schema});
@@ -53,14 +35,16 @@ FiringRecord derived_record(Firing::Kind kind, const FiringRecord& first, uint64
 
 bool has_failed_for(const FiringRecord& record, std::string_view receiver) {
   for (size_t i = 0; i < record.deliveries.size(); ++i) {
-    if (record.deliveries[i].has_failed && receiver_of(record.firing.messages[i]) == receiver) return true;
+    if ((record.deliveries[i].has_failed || record.deliveries[i].is_withdrawn) &&
+        receiver_of(record.firing.messages[i]) == receiver)
+      return true;
   }
   return false;
 }
 
 }  // namespace
 
-Notifier::Notifier(const Definition& definition, const KeyTracker& tracker, FiringStore& firings, Outbox& outbox,
+Notifier::Notifier(const Definition& definition, KeyTracker& tracker, FiringStore& firings, Outbox& outbox,
                    streams::Table& metadata)
     : definition_(definition), tracker_(tracker), firings_(firings), outbox_(outbox), metadata_(metadata), state_(metadata) {
   set_silences(definition.silences);
@@ -77,13 +61,18 @@ void Notifier::inherit(const Notifier& predecessor) {
 // Every key is checked, because the removal of rows is not reported during the replay of an edited alert.
 void Notifier::on_restored() {
   timers_.clear();
-  for (const Kind kind : {Kind::kHeld, Kind::kOpen}) {
+  for (const Kind kind : {Kind::kHeld, Kind::kWatched, Kind::kOpen}) {
     for (std::string& key : state_.names(kind)) timers_.insert({streams::kNoTime, Kind::kHeld, std::move(key)});
   }
   tracks_keys_ = !timers_.empty();
   for (const Kind kind : {Kind::kGroup, Kind::kSummary}) {
     for (const std::string& name : state_.names(kind)) timers_.insert({state_.find(kind, name)->time, kind, name});
   }
+  if (definition_.policy.withdraws_on_resolve && !firings_.is_empty()) timers_.insert({streams::kNoTime, Kind::kWatched, {}});
+  schedule_withdrawals();
+  if (definition_.policy.reminder_us == 0) return;
+  for (const std::string& name : state_.names(Kind::kIncident))
+    timers_.insert({reminder_time(*state_.find(Kind::kIncident, name)), Kind::kIncident, name});
 }
 
 std::optional<TimestampUs> Notifier::next_timer() const {
@@ -95,21 +84,9 @@ void Notifier::expire_timers(const Moment& at) {
     const Timer timer = std::move(timers_.extract(timers_.begin()).value());
     if (timer.kind == Kind::kGroup) return flush_group(timer.name, at);  // a large group fills a step
     if (timer.kind == Kind::kSummary) return send_summary(at);
-    check(timer.name, at);
-  }
-}
-
-void Notifier::set_silences(const std::vector<Silence>& silences) {
-  if (silences == silences_) return;
-  silences_ = silences;
-  next_review_at_ = streams::kNoTime;
-}
-
-void Notifier::review_silences(TimestampUs tick, TimestampUs now) {
-  for (std::string& key : state_.names(Kind::kHeld)) timers_.insert({tick, Kind::kHeld, std::move(key)});
-  next_review_at_ = INT64_MAX;
-  for (const Silence& silence : silences_) {
-    if (silence.until_us > now) next_review_at_ = std::min(next_review_at_, silence.until_us);
+    if (timer.kind == Kind::kIncident) return remind(timer.name, at);
+    if (timer.kind == Kind::kWatched) return watch_pending(at);
+    timer.kind == Kind::kWithdrawn ? withdraw(parse_firing_key(timer.name), at) : check(timer.name, at);
   }
 }
 
@@ -127,54 +104,42 @@ Row Notifier::current_columns(const FiringRecord& record) const {
 void Notifier::on_firing(FiringRecord record, const std::string& key, const Moment& at) {
   Member member{key, std::move(record)};
   if (hold_if_silenced(member, at)) return;
+  if (definition_.policy.withdraws_on_resolve && tracker_.stores_rows()) track(Kind::kWatched, key, member.record.key());
   if (definition_.policy.group_wait_us > 0) return enqueue(std::move(member), at);
-  const std::string dedup_key =
-      definition_.policy.sends_resolved ? dedup_key_of(definition_, current_columns(member.record)) : "";
+  const std::string dedup_key = has_incidents() ? dedup_key_of(definition_, current_columns(member.record)) : "";
   std::vector<Member> members;
   members.push_back(std::move(member));
   notify(members, dedup_key, at);
 }
 
-bool Notifier::hold_if_silenced(Member& member, const Moment& at) {
-  if (silences_.empty()) return false;
-  FiringRecord& record = member.record;
-  const Row row = current_columns(record);
-  const auto applies = [&](const Silence& silence) { return at.now < silence.until_us && silence_matches(silence, row); };
-  if (std::ranges::none_of(silences_, applies)) return false;
-  if (record.firing.state != Firing::State::kSilenced) record.firing.updated_at = at.now;
-  record.firing.state = Firing::State::kSilenced;
-  record.is_held = !tracker_.row_of(member.key).empty();
-  firings_.put(record);
-  if (!record.is_held) return true;
-  end_hold(member.key, 0);  // only the latest firing of a key is notified
-  state_.put(Kind::kHeld, member.key, {.firing = record.key()});
+void Notifier::track(Kind kind, const std::string& key, const FiringKey& firing) {
+  if (definition_.row_key)
+    state_.put(kind, NotifierState::row_subject(firing), {.count = 1, .firing = firing, .data = key});
+  else
+    state_.put(kind, key, {.firing = firing});
   tracks_keys_ = true;
-  return true;
 }
 
-void Notifier::end_hold(const std::string& key, TimestampUs resolved_at) {
-  const std::optional<Entry> held = state_.take(Kind::kHeld, key);
-  if (!held) return;
-  std::optional<FiringRecord> record = firings_.find_open(held->firing);
-  WEIR_ASSERT(record, held->firing.id);
-  record->is_held = false;
-  record->firing.resolved_at = resolved_at;
-  firings_.put(*record);
+std::string Notifier::tracked_row(const std::string& subject, const Entry& entry) const {
+  return entry.count == 0 ? tracker_.row_of(subject) : tracker_.row_of(entry.data, entry.firing);
 }
 
-void Notifier::check(const std::string& key, const Moment& at) {
+void Notifier::on_changed(const KeyTracker::ChangedKey& changed, const Moment& at) {
+  for (const FiringKey& firing : changed.removed) check(NotifierState::row_subject(firing), at);
+  if (changed.row.empty()) check(changed.key, at);
+}
+
+void Notifier::check(const std::string& subject, const Moment& at) {
   if (!tracks_keys_) return;
-  std::string row = tracker_.row_of(key);
-  if (row.empty()) {
-    end_hold(key, definition_.policy.sends_resolved ? at.tick : 0);
-    return resolve(key, at);
+  check_hold(subject, at);
+  if (const std::optional<Entry> watched = state_.find(Kind::kWatched, subject);
+      watched && tracked_row(subject, *watched).empty()) {
+    state_.take(Kind::kWatched, subject);
+    // The message of a group is also about other rows.
+    const std::optional<FiringRecord> record = firings_.find_open(watched->firing, false);
+    if (definition_.policy.withdraws_on_resolve && record && record->firing.count == 1) withdraw(watched->firing, at);
   }
-  const std::optional<Entry> held = state_.take(Kind::kHeld, key);
-  if (!held) return;
-  std::optional<FiringRecord> record = firings_.find_open(held->firing);
-  WEIR_ASSERT(record, held->firing.id);
-  set_row(*record, std::move(row), *definition_.plan->schema);
-  on_firing(*std::move(record), key, at);
+  if (tracker_.row_of(subject).empty()) resolve(subject, at);
 }
 
 void Notifier::enqueue(Member member, const Moment& at) {
@@ -200,8 +165,9 @@ void Notifier::flush_group(const std::string& group, const Moment& at) {
   std::map<std::string, std::vector<Member>> groups;
   for (int64_t i = 0; i < entry->count; ++i) {
     const std::optional<Entry> queued = state_.take(Kind::kMember, group + std::to_string(i));
-    std::optional<FiringRecord> record = queued ? firings_.find_open(queued->firing) : std::nullopt;
-    WEIR_ASSERT(record, group, i);
+    WEIR_ASSERT(queued, group, i);
+    std::optional<FiringRecord> record = firings_.find_open(queued->firing);
+    if (!record) continue;  // withdrawn
     Member member{queued->data, *std::move(record)};
     if (hold_if_silenced(member, at)) continue;
     const std::string dedup_key = dedup_key_of(definition_, current_columns(member.record));
@@ -236,7 +202,7 @@ void Notifier::notify(std::vector<Member>& members, const std::string& dedup_key
   if (!is_allowed) return;
   first.firing.count = members.size();
   send(first, report, at);
-  if (definition_.policy.sends_resolved && tracker_.stores_rows()) open_incident(members, dedup_key);
+  if (has_incidents() && tracker_.stores_rows()) open_incident(members, dedup_key);
 }
 
 void Notifier::open_incident(const std::vector<Member>& members, const std::string& dedup_key) {
@@ -254,6 +220,7 @@ void Notifier::open_incident(const std::vector<Member>& members, const std::stri
     ++incident.count;
   }
   state_.put(Kind::kIncident, dedup_key, incident);
+  if (definition_.policy.reminder_us > 0) timers_.insert({reminder_time(incident), Kind::kIncident, dedup_key});
   tracks_keys_ = true;
 }
 
@@ -282,7 +249,37 @@ void Notifier::send_resolution(const Entry& incident, const std::string& dedup_k
   record.firing.resolved_at = at.tick;
   const std::optional<FiringRecord> sent = firings_.find(incident.firing);
   const bool had_one_message = sent && sent->firing.count == origin.firing.count;
+  if (had_one_message && is_wholly_withdrawn(*sent)) return;
   send(record, {.origin = &origin.firing, .dedup_key = dedup_key}, at, had_one_message ? &*sent : nullptr);
+}
+
+TimestampUs Notifier::reminder_time(const Entry& incident) const {
+  const TimestampUs last = incident.time != 0 ? incident.time : parse_record(incident.firing, incident.data).firing.due;
+  return last + round_up_to_ticks(definition_.policy.reminder_us);
+}
+
+void Notifier::remind(const std::string& dedup_key, const Moment& at) {
+  std::optional<Entry> incident = state_.find(Kind::kIncident, dedup_key);
+  if (!incident || reminder_time(*incident) > at.tick) return;  // the timer of an earlier incident
+  const int64_t interval_us = round_up_to_ticks(definition_.policy.reminder_us);
+  timers_.insert({at.tick + interval_us, Kind::kIncident, dedup_key});
+  const FiringRecord origin = parse_record(incident->firing, incident->data);
+  const auto reminder_key = [&](TimestampUs tick) {
+    return FiringKey{tick, firing_id(name_of(Firing::Kind::kReminder), 0, std::to_string(origin.firing.id), tick)};
+  };
+  // Reminders do not pile up while their receiver is unavailable, or while the alert catches up.
+  const std::optional<FiringRecord> last = firings_.find(incident->time == 0 ? incident->firing : reminder_key(incident->time));
+  if (last && (last->is_open() || at.now < last->firing.updated_at + interval_us / 2)) return;
+  if (last && incident->time == 0 && origin.firing.count == 1 && is_wholly_withdrawn(*last)) return;
+  FiringRecord record = derived_record(Firing::Kind::kReminder, origin, static_cast<uint64_t>(incident->count), at.tick);
+  record.firing.id = reminder_key(at.tick).id;
+  const std::optional<std::string> key = converted_key(current_columns(origin), definition_);
+  if (std::string row = key ? tracker_.notified_row(*key) : ""; !row.empty())
+    set_row(record, std::move(row), *definition_.plan->schema);
+  if (is_silenced(record, at.now) || !try_count_message(at.tick)) return;
+  incident->time = at.tick;
+  state_.put(Kind::kIncident, dedup_key, *incident);
+  send(record, {.origin = &origin.firing, .dedup_key = dedup_key}, at);
 }
 
 // The messages of one minute count until an hour after the last of them, so the limit holds for every hour.
@@ -358,7 +355,7 @@ void Notifier::send(FiringRecord& record, const Report& report, const Moment& at
     put_metadata(metadata_, kSequenceKey, record.sequence);
   }
   firing.state = drafts.empty() ? Firing::State::kSent : Firing::State::kPending;
-  if (drafts.empty() && firing.kind != Firing::Kind::kFiring) {
+  if (drafts.empty() && firing.kind != Firing::Kind::kFiring && firing.kind != Firing::Kind::kReminder) {
     firing.state = Firing::State::kFailed;
     firing.last_error = firing.kind == Firing::Kind::kSummary ? "not sent, because every receiver depends on a column"
                                                               : "not sent, because the firing was not delivered";

@@ -1,7 +1,7 @@
 // Decides which messages the firings of an alert cause: applies silences, then grouping, then the hourly limit, and notifies
-// resolutions.
+// resolutions and reminders. Also withdraws messages.
 //
-//   firing --silence matches--> silenced --silence ends, row exists--> (again from the start)
+//   firing --silence matches--> silenced --silence ends, row exists--> (fires again)
 //          --GROUP--> queued --wait ends--> (as below, together with its group)
 //          --limit reached--> suppressed, and counted in the next summary
 //          --otherwise--> pending or grouped --all rows of the key or group removed--> a resolution
@@ -9,7 +9,8 @@
 // Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
-// - Only silences use the wall clock. Without them, the same firings give the same messages with the same IDs.
+// - Only silences, withdrawals and overdue reminders use the wall clock. Without them, the same firings give the same messages
+// with the same IDs.
 // - All state is in the metadata table and the FiringStore. The timers are derived from it after a restart.
 // - A queued firing, and a silenced one whose row exists, is never evicted from the FiringStore.
 #pragma once
@@ -42,8 +43,7 @@ class Notifier {
   };
 
   // All arguments must outlive this object.
-  Notifier(const Definition& definition, const KeyTracker& tracker, FiringStore& firings, Outbox& outbox,
-           streams::Table& metadata);
+  Notifier(const Definition& definition, KeyTracker& tracker, FiringStore& firings, Outbox& outbox, streams::Table& metadata);
 
   // Call it after the predecessor's firings have been copied.
   void inherit(const Notifier& predecessor);
@@ -57,8 +57,7 @@ class Notifier {
 
   // Stores a firing of `key` that is due and was not missed.
   void on_firing(FiringRecord record, const std::string& key, const Moment& at);
-  // Resolves the firings of `key` if it has no rows, and otherwise notifies its firing if that is no longer silenced.
-  void check(const std::string& key, const Moment& at);
+  void on_changed(const KeyTracker::ChangedKey& changed, const Moment& at);
 
   // The time of the earliest timer. It may be in the past.
   std::optional<TimestampUs> next_timer() const;
@@ -66,6 +65,8 @@ class Notifier {
   void expire_timers(const Moment& at);
 
   void set_silences(const std::vector<Silence>& silences);
+  // The matching messages are not sent from now on. Their firings change in the next tick.
+  void set_withdrawals(const std::vector<Withdrawal>& withdrawals);
   // Whether a silence has changed or ended since review_silences().
   bool needs_review(TimestampUs now) const { return now >= next_review_at_; }
   // Schedules a check of the silenced firings at `tick`.
@@ -80,7 +81,7 @@ class Notifier {
   };
   struct Timer {
     TimestampUs time;
-    Kind kind;  // kHeld for check(), kGroup or kSummary
+    Kind kind;  // kHeld for check(), kWatched for watch_pending(), or that of the entry
     std::string name;
     friend auto operator<=>(const Timer&, const Timer&) = default;
   };
@@ -88,7 +89,24 @@ class Notifier {
   // The row of `record` with the columns of the current definition. Those that it lacks are NULL.
   Row current_columns(const FiringRecord& record) const;
   bool hold_if_silenced(Member& member, const Moment& at);
-  void end_hold(const std::string& key, TimestampUs resolved_at);
+  static bool row_matches(const std::vector<Silence::Match>& matches, const Row& row);
+  bool is_silenced(const FiringRecord& record, TimestampUs now) const;
+  // Stores an entry of kHeld or kWatched.
+  void track(Kind kind, const std::string& key, const FiringKey& firing);
+  // The current row of such an entry; empty if it has disappeared.
+  std::string tracked_row(const std::string& subject, const Entry& entry) const;
+  // Withdraws and resolves the firings of a subject without a row, and otherwise repeats one that is no longer silenced.
+  void check(const std::string& subject, const Moment& at);
+  void check_hold(const std::string& subject, const Moment& at);
+  void end_hold(const std::string& subject, TimestampUs resolved_at);
+  std::vector<FiringKey> unsent_firings() const;
+  void schedule_withdrawals();
+  // For the firings from before the alert had the option on_resolve.
+  void watch_pending(const Moment& at);
+  void withdraw(const FiringKey& firing, const Moment& at);
+  bool has_incidents() const { return definition_.policy.sends_resolved || definition_.policy.reminder_us > 0; }
+  TimestampUs reminder_time(const Entry& incident) const;
+  void remind(const std::string& dedup_key, const Moment& at);
   void enqueue(Member member, const Moment& at);
   void flush_group(const std::string& group, const Moment& at);
   void notify(std::vector<Member>& members, const std::string& dedup_key, const Moment& at);
@@ -104,7 +122,7 @@ class Notifier {
   void send(FiringRecord& record, const Report& report, const Moment& at, const FiringRecord* unreached = nullptr);
 
   const Definition& definition_;
-  const KeyTracker& tracker_;
+  KeyTracker& tracker_;
   FiringStore& firings_;
   Outbox& outbox_;
   streams::Table& metadata_;
@@ -112,6 +130,7 @@ class Notifier {
   NotifierState state_;
   std::set<Timer> timers_;
   std::vector<Silence> silences_;
+  std::vector<Withdrawal> withdrawals_ = definition_.withdrawals;
   TimestampUs next_review_at_ = INT64_MAX;  // wall clock time
   bool tracks_keys_ = false;                // false while no key has been held or open, which saves the lookups
 };

@@ -1,8 +1,10 @@
 #include "weir/alert/delivery/notifier_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "weir/alert/delivery/report.h"
+#include "weir/alert/firing/key_rows.h"
 #include "weir/alert/tick.h"
 #include "weir/columnar/row.h"
 
@@ -35,6 +37,8 @@ std::optional<std::string> converted_key(const Row& row, const Definition& now) 
   }
   return key;
 }
+
+std::string NotifierState::row_subject(const FiringKey& firing) { return '\xfe' + bytes_of(firing); }
 
 std::optional<NotifierState::Entry> NotifierState::find(Kind kind, std::string_view name) const {
   const std::optional<std::string_view> bytes = metadata_.find(notifier_key(kind, name));
@@ -72,17 +76,21 @@ void NotifierState::inherit(const NotifierState& old, const FiringStore& old_fir
   const bool keeps_keys = has_same_key_encoding(before, now);
   // A key that cannot be converted, or that another one was converted to, becomes one that no row has.
   const auto convert = [&](Kind kind, const std::string& key, const FiringKey& firing) {
-    if (keeps_keys) return key;
+    if (keeps_keys && !find(kind, key)) return key;
     const std::optional<FiringRecord> record = old_firings.find(firing);
     std::optional<std::string> converted = record ? converted_key(old_firings.to_firing(*record).row, now) : std::nullopt;
     if (converted && !find(kind, *converted)) return *converted;
     return "\xff unmatched " + std::to_string(firing.id);
   };
-  for (const Kind kind : {kHeld, kOpen, kIncident, kGroup, kMember, kLimit, kSummary, kExample}) {
+  for (const Kind kind : {kHeld, kWatched, kWithdrawn, kOpen, kIncident, kGroup, kMember, kLimit, kSummary, kExample}) {
     for (std::string& name : old.names(kind)) {
       Entry entry = *old.find(kind, name);
-      if (kind == kHeld || kind == kOpen) name = convert(kind, name, entry.firing);
-      if (kind == kMember) entry.data = convert(kind, entry.data, entry.firing);
+      const bool has_subject = kind == kHeld || kind == kWatched;
+      if (has_subject && entry.count != 0 && !now.row_key) name = std::exchange(entry, {.firing = entry.firing}).data;
+      if (kind == kOpen || (has_subject && entry.count == 0))
+        name = convert(kind, name, entry.firing);
+      else if (kind == kMember || has_subject)
+        entry.data = convert(kind, entry.data, entry.firing);
       if (kind == kIncident || kind == kExample) {
         FiringRecord record = parse_record(entry.firing, entry.data);
         if (record.schema == nullptr) record.schema = before.plan->schema;

@@ -24,14 +24,17 @@ class NotifierState {
  public:
   // The first byte of a key. The other keys of the table begin with a lowercase letter.
   enum class Kind : char {
-    kHeld = 'H',      // by key: a silenced `firing` whose row exists
-    kOpen = 'O',      // by key: a notified `firing` whose row exists; `data` has the deduplication keys of its incidents
-    kIncident = 'I',  // by deduplication key: the `count` of open keys; `data` is the record of the first `firing`
-    kGroup = 'G',     // by deduplication key: the `count` of members, and the `time` of the message
-    kMember = 'M',    // by deduplication key and number: a queued `firing`; `data` is its key
-    kLimit = 'L',     // `data` has a time and a number of messages for each minute of the last hour
-    kSummary = 'S',   // the `count` of suppressed firings and the `time` of the summary; `firing` has its ID and the first time
-    kExample = 'E',   // by number: `data` is the record of a suppressed `firing`
+    kHeld = 'H',       // by subject: a silenced `firing` whose row exists
+    kWatched = 'W',    // by subject: a `firing` to withdraw when its row disappears
+    kWithdrawn = 'X',  // by firing: one to withdraw when its attempt has ended
+    kOpen = 'O',       // by key: a notified `firing` whose row exists; `data` has the deduplication keys of its incidents
+    kIncident = 'I',   // by deduplication key: the `count` of open keys; `data` is the record of the first `firing`; `time` is
+                       // that of the last reminder
+    kGroup = 'G',      // by deduplication key: the `count` of members, and the `time` of the message
+    kMember = 'M',     // by deduplication key and number: a queued `firing`; `data` is its key
+    kLimit = 'L',      // `data` has a time and a number of messages for each minute of the last hour
+    kSummary = 'S',    // the `count` of suppressed firings and the `time` of the summary; `firing` has its ID and the first time
+    kExample = 'E',    // by number: `data` is the record of a suppressed `firing`
   };
   struct Entry {
     int64_t count = 0;
@@ -39,6 +42,9 @@ class NotifierState {
     FiringKey firing = {};
     std::string data = {};
   };
+
+  // A subject is a key, or one row of it. The entry of a row has a `count` of 1, and its key as `data`.
+  static std::string row_subject(const FiringKey& firing);
 
   // `metadata` must outlive this object.
   explicit NotifierState(streams::Table& metadata) : metadata_(metadata) {}

@@ -5,6 +5,7 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/alert/delivery/transfer.h"
+#include "weir/alert/tick.h"
 #include "weir/base/assert.h"
 
 namespace weir::alert {
@@ -12,6 +13,8 @@ namespace {
 
 constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
 constexpr std::string_view kNotRepeated = "not sent again, because it may already have reached ";
+
+constexpr int64_t kOutboxHoldMaxUs = 60'000'000;
 
 std::string sequence_name(const FiringRecord& record, size_t number) {
   return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
@@ -49,6 +52,40 @@ void complete_message(FiringRecord& record, size_t number, const std::optional<s
   firing.updated_at = now;
 }
 
+bool is_wholly_withdrawn(const FiringRecord& record) {
+  return record.firing.state == Firing::State::kWithdrawn && std::ranges::all_of(record.deliveries, &Delivery::is_withdrawn);
+}
+
+void Outbox::on_progress(TimestampUs time, TimestampUs now) {
+  if (!is_held_) return;
+  if (!held_since_) held_since_ = now;
+  is_held_ = time < *held_since_ + kTickUs && now < *held_since_ + kOutboxHoldMaxUs;
+  if (!is_held_) ready_signal_.notify_all();
+}
+
+bool Outbox::is_wanted(const MessageRef& ref) const {
+  return !stopped_.contains(ref.firing.id) && firings_.find_open(ref.firing, false);
+}
+
+bool Outbox::withdraw(FiringRecord& record, TimestampUs now) {
+  if (std::ranges::any_of(record.deliveries, &Delivery::is_sending)) {
+    stop_sending(record.key());
+    return false;
+  }
+  stopped_.erase(record.firing.id);
+  record.firing.state = Firing::State::kWithdrawn;
+  record.firing.updated_at = now;
+  record.is_held = false;
+  for (size_t i = 0; i < record.deliveries.size(); ++i) {
+    if (record.deliveries[i].is_complete) continue;
+    record.deliveries[i].is_withdrawn = true;
+    complete_message(record, i, std::nullopt, now);
+    leave_sequence(record, i);
+  }
+  ready_signal_.notify_all();
+  return true;
+}
+
 void Outbox::on_durable(uint64_t epoch) {
   for (; !uncommitted_.empty() && uncommitted_.front().epoch <= epoch; uncommitted_.pop_front())
     release(uncommitted_.front().key);
@@ -58,6 +95,7 @@ void Outbox::on_restored() {
   ready_.clear();
   sequences_.clear();
   const std::vector<FiringKey> keys = firings_.pending_keys();
+  is_held_ = definition_.policy.withdraws_on_resolve && !keys.empty();
   std::vector<std::pair<int64_t, size_t>> order;
   for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i], false)->sequence, i);
   std::ranges::sort(order);
@@ -66,7 +104,7 @@ void Outbox::on_restored() {
 
 void Outbox::release(const FiringKey& key) {
   const auto record = firings_.find_open(key, false);
-  WEIR_ASSERT(record, key.id);
+  if (!record) return;  // withdrawn
   for (size_t i = 0; i < record->deliveries.size(); ++i) {
     if (record->deliveries[i].is_complete) continue;
     if (!record->dedup_key.empty()) {
@@ -82,19 +120,24 @@ void Outbox::release(const FiringKey& key) {
 void Outbox::store(const FiringRecord& record, size_t number) {
   firings_.put(record);
   has_changed_ = true;
-  if (record.dedup_key.empty() || !record.deliveries[number].is_complete) return;
-  const auto found = sequences_.find(sequence_name(record, number));
-  WEIR_ASSERT(found != sequences_.end() && found->second.front().firing == record.key(), record.firing.id);
-  found->second.erase(found->second.begin());
+  if (record.deliveries[number].is_complete) leave_sequence(record, number);
+  if (!record.is_open()) stopped_.erase(record.firing.id);
+}
+
+void Outbox::leave_sequence(const FiringRecord& record, size_t number) {
+  const auto found = record.dedup_key.empty() ? sequences_.end() : sequences_.find(sequence_name(record, number));
+  if (found == sequences_.end()) return;
+  const bool was_released = found->second.front().firing == record.key();
+  std::erase_if(found->second, [&](const MessageRef& ref) { return ref.firing == record.key(); });
   if (found->second.empty()) {
     sequences_.erase(found);
-  } else {
+  } else if (was_released) {
     ready_.push_back(found->second.front());
   }
 }
 
 std::optional<Outbox::MessageRef> Outbox::next() {
-  if (ready_.empty()) return std::nullopt;
+  if (is_held_ || ready_.empty()) return std::nullopt;
   const MessageRef ref = ready_.front();
   ready_.pop_front();
   return ref;
@@ -137,7 +180,8 @@ void Outbox::set_sending(const MessageRef& ref, bool is_sending) {
 }
 
 bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
-  if (const auto head = firings_.find_open(ref.firing, false); head && !head->deliveries[ref.message].is_sending) return true;
+  if (const auto head = firings_.find_open(ref.firing, false); !head || !head->deliveries[ref.message].is_sending)
+    return head.has_value();
   FiringRecord record = open_record(ref);
   Delivery& delivery = record.deliveries[ref.message];
   delivery.is_sending = false;
@@ -149,7 +193,7 @@ bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
 
 bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
   const auto record = firings_.find_open(ref.firing, false);
-  return record && now - record->firing.updated_at > kRetryTimeMaxUs;
+  return !record || now - record->firing.updated_at > kRetryTimeMaxUs;
 }
 
 bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
@@ -175,6 +219,7 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
 }
 
 void Outbox::fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now) {
+  if (!is_wanted(ref)) return;
   FiringRecord record = open_record(ref);
   complete_message(record, ref.message, std::string(kGivenUp) + reason, now);
   store(record, ref.message);

@@ -13,6 +13,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,9 @@ namespace weir::alert {
 
 // Marks message `number` as sent, or as failed with the reason `failure`. `now` is the wall clock time.
 void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
+
+// Whether the firing was withdrawn before any of its messages was complete.
+bool is_wholly_withdrawn(const FiringRecord& record);
 
 class Outbox {
  public:
@@ -39,6 +43,10 @@ class Outbox {
   bool has_uncommitted() const { return !uncommitted_.empty(); }
   void on_durable(uint64_t epoch);
   void on_restored();
+  // With on_resolve = 'withdraw', the messages that are pending at the start are held until the alert has caught up, because
+  // their rows may have disappeared meanwhile. `time` is the event time that it has reached.
+  void on_progress(TimestampUs time, TimestampUs now);
+  bool is_held() const { return is_held_; }
 
   struct MessageRef {
     FiringKey firing;
@@ -53,6 +61,12 @@ class Outbox {
   Message message(const MessageRef& ref) const;
   // Like the overload above, for message `number` of `record`.
   Message message(const FiringRecord& record, size_t number) const;
+
+  // False if the message has been withdrawn since next() returned it. No attempt may then begin.
+  bool is_wanted(const MessageRef& ref) const;
+  void stop_sending(const FiringKey& key) { stopped_.insert(key.id); }
+  // Completes the pending messages of `record`, which the caller stores. Returns false while one of them is being sent.
+  bool withdraw(FiringRecord& record, TimestampUs now);
 
   // Sets or clears the mark that must be durable before an attempt begins. record_attempt() clears it too.
   void set_sending(const MessageRef& ref, bool is_sending);
@@ -78,6 +92,7 @@ class Outbox {
   void release(const FiringKey& key);
   // Stores `record` after an attempt of its message `number`.
   void store(const FiringRecord& record, size_t number);
+  void leave_sequence(const FiringRecord& record, size_t number);
   FiringRecord open_record(const MessageRef& ref) const;
 
   const Definition& definition_;
@@ -87,6 +102,9 @@ class Outbox {
   std::map<std::string, std::vector<MessageRef>> sequences_;  // only the first message of each has been released
   runtime::WaitQueue ready_signal_;
   bool has_changed_ = false;
+  std::set<uint64_t> stopped_;  // the firings that are about to be withdrawn
+  bool is_held_ = false;
+  std::optional<TimestampUs> held_since_;
 };
 
 }  // namespace weir::alert

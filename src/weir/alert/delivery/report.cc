@@ -41,7 +41,10 @@ std::string report_title(const Definition& definition, const Firing& firing) {
     for (const size_t column : is_single ? definition.key : identity_columns(definition))
       add_listed_value(about, firing.row[column]);
   }
-  return shortened_line(fmt::format("{}{}{}{}{}", firing.kind == Firing::Kind::kTest ? "[TEST] " : "",
+  return shortened_line(fmt::format("{}{}{}{}{}",
+                                    firing.kind == Firing::Kind::kTest       ? "[TEST] "
+                                    : firing.kind == Firing::Kind::kReminder ? "[REMINDER] "
+                                                                             : "",
                                     firing.resolved_at != 0 ? "[RESOLVED] " : "", firing.alert, about.empty() ? "" : ": ", about),
                         kTitleBytesMax);
 }

@@ -74,7 +74,9 @@ std::vector<Evidence> parse_evidence(std::string_view bytes) {
 EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs,
                              streams::Table& metadata)
     : definition_(definition), inputs_(inputs), records_("evidence", streams::Table::Order::kHashed, kBounds, metadata) {
-  std::vector<Lineage> lineages = lineage_of(*definition.plan, definition.key);
+  std::vector<size_t> columns = definition.key;
+  if (definition.row_key) columns.insert(columns.end(), definition.row_key->begin(), definition.row_key->end());
+  std::vector<Lineage> lineages = lineage_of(*definition.plan, columns);
   for (Lineage& lineage : lineages) {
     const auto input = std::ranges::find(inputs, lineage.source, &streams::SourceDefinition::name);
     WEIR_ASSERT(input != inputs.end(), lineage.source);

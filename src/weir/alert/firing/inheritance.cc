@@ -1,8 +1,10 @@
 #include "weir/alert/firing/inheritance.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
+#include "weir/alert/delivery/notifier_state.h"
 #include "weir/alert/delivery/report.h"
 #include "weir/alert/metadata_table.h"
 #include "weir/columnar/row.h"
@@ -18,11 +20,19 @@ constexpr std::string_view kInheritedOffsetKey = "inherited clock offset";
 constexpr std::string_view kEvictedKey = "history forgotten before";
 constexpr std::string_view kMasksKey = "inherited key columns";
 constexpr TimestampUs kForever = INT64_MAX;
+constexpr TimestampUs kLongAgo = kNoTime + 1;  // as the time of a firing: it is known to have no cooldown
 
 // The first byte of a key in the table of marks.
 constexpr char kByIdentity = 'i';  // then a mask, one '0' or '1' for each key column, and the values of those with '1'
 constexpr char kByKey = 'k';       // then the key: both definitions have the same key columns
 constexpr char kPresentRow = 'r';  // then the key and a row that the predecessor had; requires the same key columns
+constexpr char kTrackedRow = 'n';  // then the new key and a firing; the mark is its record. Both definitions have a row key
+constexpr char kNoCooldown = 'x';  // then the key; `fired` is the time of a firing whose cooldown has ended early
+
+bool began_cooldown(const Firing& firing) {
+  using enum Firing::State;
+  return firing.state != kMissed && firing.state != kSilenced && firing.state != kWithdrawn;
+}
 
 std::string identity_text(const columnar::Value& value) { return value.is_null() ? std::string() : '=' + text_of(value); }
 
@@ -73,10 +83,14 @@ class Inheritance::Importer {
 
   void run() {
     old_.firings.for_each([&](const FiringRecord& record) { add_firing(record); });
-    old_.inheritance.marks_.scan_all([&](std::string_view storage_key, std::string_view) {
-      add_inherited(storage_key);
+    old_.inheritance.marks_.scan_all([&](std::string_view storage_key, std::string_view bytes) {
+      if (storage_key.front() == kTrackedRow)
+        add_tracked_row(parse_record(parse_firing_key(storage_key), bytes));
+      else
+        add_inherited(storage_key);
       return true;
     });
+    if (!is_old_replaying_) add_tracked_rows();
     if (has_same_key_) add_keys();
     std::string masks;
     for (const std::string& mask : masks_) masks += mask + ';';
@@ -91,16 +105,37 @@ class Inheritance::Importer {
     if (firing.state == Firing::State::kCancelled || firing.kind != Firing::Kind::kFiring) return;
     const Row row = decode_named_row(record.row, record.schema ? *record.schema : *old_.definition.plan->schema);
     if (firing.state == Firing::State::kWaiting) return add(identity_of(row), {.waiting_since = firing.appeared});
-    Mark mark{.notified_until = firing.due, .fired = firing.due};
+    Mark mark{.notified_until = firing.due, .fired = began_cooldown(firing) ? firing.due : kLongAgo};
     // Rows that arrived during the cooldown count as notified. If they now come from a view, they are all in its snapshot.
-    if (is_old_append_only_) mark.notified_until = is_new_append_only_ ? firing.due + old_.definition.cooldown_us : kForever;
+    if (is_old_append_only_ && began_cooldown(firing)) mark.notified_until += old_.definition.cooldown_us;
+    if (old_.definition.row_key) mark.notified_until = firing.appeared;
+    if (is_old_append_only_ && !is_new_append_only_) mark.notified_until = kForever;
     add(identity_of(row), mark);
     if (is_old_append_only_) return;
     const std::optional<std::string> key = old_key_of(row);
     const std::string present = key ? old_.tracker.notified_row(*key) : std::string();
     if (!present.empty())
       add(identity_of(decode_named_row(present, *old_.definition.plan->schema)),
-          {.notified_until = kForever, .fired = firing.due});
+          {.notified_until = kForever, .fired = mark.fired});
+  }
+
+  void add_tracked_rows() {
+    if (is_old_append_only_) return;
+    old_.tracker.key_rows().for_each([&](std::string_view, const KeyRows::Entry& entry) {
+      const Firing::State state = entry.has_fired ? Firing::State::kSent : Firing::State::kWaiting;
+      add_tracked_row({.firing = {.id = entry.firing.id, .state = state, .appeared = entry.firing.appeared},
+                       .row = entry.row,
+                       .schema = old_.definition.plan->schema});
+    });
+  }
+
+  void add_tracked_row(const FiringRecord& record) {
+    const Row row = decode_named_row(record.row, *record.schema);
+    const std::optional<std::string> key = has_same_key_ ? old_key_of(row) : converted_key(row, successor_.definition_);
+    if (key && successor_.definition_.row_key && !is_new_append_only_)
+      successor_.marks_.put(kTrackedRow + *key + bytes_of(record.key()), bytes_of(record));
+    else if (record.firing.state != Firing::State::kWaiting)
+      add(identity_of(row), {.notified_until = kForever});
   }
 
   // The history is bounded, but the cooldowns and current rows are complete.
@@ -119,7 +154,7 @@ class Inheritance::Importer {
     }
     Mark mark = old_.inheritance.mark_at(storage_key);
     if (!is_old_replaying_) mark = {.fired = mark.fired};
-    if (storage_key.front() == kByKey) {
+    if (storage_key.front() == kByKey || storage_key.front() == kNoCooldown) {
       if (has_same_key_) successor_.merge(storage_key, mark);
       return;
     }
@@ -229,17 +264,42 @@ std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::str
              std::max(known.waiting_since, mark.waiting_since)};
   }
   KeyHistory history{.fired = known.fired};
-  if (tick > replay_end_) return history;
+  if (known.fired != kNoTime && mark_at(kNoCooldown + std::string(key)).fired == known.fired) history.fired = kLongAgo;
+  if (tick > replay_end_ || has_mark_with(kTrackedRow + std::string(key))) return history;
   history.is_notified = tick <= known.notified_until || tick < find_metadata(metadata_, kEvictedKey).value_or(kNoTime);
   // A snapshot does not record when its rows appeared.
   if (replay_end_ == kForever) history.waiting_since = known.waiting_since;
   if (history.is_notified || known.waiting_since != kNoTime) return history;
-  const std::string present = kPresentRow + std::string(key);
-  marks_.scan(present, [&](std::string_view storage_key, std::string_view) {
-    history.is_notified = storage_key.starts_with(present);
+  history.is_notified = has_mark_with(kPresentRow + std::string(key));
+  return history;
+}
+
+void Inheritance::pass_rows_to(KeyTracker& tracker) {
+  std::map<std::string, std::vector<FiringRecord>> rows;
+  marks_.scan({&kTrackedRow, 1}, [&](std::string_view storage_key, std::string_view bytes) {
+    if (storage_key.front() != kTrackedRow) return false;
+    const FiringKey firing = parse_firing_key(storage_key);
+    storage_key.remove_suffix(bytes_of(firing).size());
+    rows[std::string(storage_key.substr(1))].push_back(parse_record(firing, bytes));
+    return true;
+  });
+  for (const auto& [key, earlier] : rows) {
+    tracker.adopt(key, earlier);
+    for (const FiringRecord& record : earlier) marks_.erase(kTrackedRow + key + bytes_of(record.key()));
+  }
+}
+
+void Inheritance::end_cooldown(const std::string& key, TimestampUs fired) {
+  if (generation_ > 0 && fired <= replay_end_) merge(kNoCooldown + key, {.fired = fired});
+}
+
+bool Inheritance::has_mark_with(std::string_view prefix) const {
+  bool is_found = false;
+  marks_.scan(prefix, [&](std::string_view storage_key, std::string_view) {
+    is_found = storage_key.starts_with(prefix);
     return false;
   });
-  return history;
+  return is_found;
 }
 
 Inheritance::Mark Inheritance::mark_at(std::string_view storage_key) const {

@@ -53,6 +53,11 @@ class Inheritance {
   // The inherited history of a key whose `row` (columnar/row.h) appears at `tick`, or nullopt if nothing is inherited.
   std::optional<KeyHistory> history_of(std::string_view key, std::string_view row, TimestampUs tick) const;
 
+  // Call it when the replay has produced all of its rows: matches them with those of the predecessor.
+  void pass_rows_to(KeyTracker& tracker);
+  // The firing of `key` at `fired` has no cooldown after all.
+  void end_cooldown(const std::string& key, TimestampUs fired);
+
   streams::Table& table() { return marks_; }
 
  private:
@@ -65,6 +70,7 @@ class Inheritance {
   using Identity = std::vector<std::optional<std::string>>;
   class Importer;
 
+  bool has_mark_with(std::string_view prefix) const;
   Mark mark_at(std::string_view storage_key) const;
   void merge(std::string_view storage_key, const Mark& mark);
   void set_replay_end(TimestampUs time);

@@ -23,13 +23,14 @@ std::string bytes_of(const KeyState& state) {
   append_time(bytes, state.expires_at);
   append_time(bytes, state.cooldown_until);
   append_time(bytes, state.appeared);
+  if (state.id != 0) append_time(bytes, static_cast<int64_t>(state.id));
   return bytes;
 }
 
 }  // namespace
 
 KeyTracker::KeyTracker(const Definition& definition)
-    : key_(definition.key),
+    : definition_(definition),
       times_{round_up_to_ticks(definition.delay_us), round_up_to_ticks(definition.cooldown_us)},
       stores_rows_(!streams::is_append_only(*definition.plan)),
       states_("keys", Table::Order::kHashed),
@@ -40,11 +41,12 @@ void KeyTracker::change(const columnar::Batch& delta) {
   std::string row;
   for (uint32_t i = 0; i < delta.rows; ++i) {
     std::string key;
-    append_key(key, delta, i, key_);
+    append_key(key, delta, i, definition_.key);
     row.clear();
     append_row(row, delta, i);
     Change& change = changes_[key];
     change.rows += delta.weight(i);
+    if (definition_.row_key) change.weights[row] += delta.weight(i);
     if (!stores_rows_) {
       if (change.first_row.empty() || row < change.first_row) change.first_row = row;
       continue;
@@ -59,26 +61,93 @@ void KeyTracker::change(const columnar::Batch& delta) {
   }
 }
 
-std::vector<KeyTracker::Transition> KeyTracker::transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of,
-                                                            OnChanged on_changed) {
-  std::vector<Transition> transitions;
-  for (size_t i = 0; i < keys_max && !changes_.empty(); ++i) {
-    const auto node = changes_.extract(changes_.begin());
-    const std::string row = stores_rows_ ? row_of(node.key()) : node.mapped().first_row;
-    const bool is_present = !row.empty();
-    if (is_present && node.mapped().rows <= 0) {
-      on_changed(node.key(), row);
-      continue;
-    }
-    const KeyState before = state_of(node.key());
-    KeyStep next = step(before, is_present ? KeyEvent::kRowAdded : KeyEvent::kRowsRemoved, tick, times_);
+std::optional<KeyTracker::Transition> KeyTracker::take_transition() {
+  if (transitions_.empty()) return std::nullopt;
+  Transition oldest = std::move(transitions_.front());
+  transitions_.pop_front();
+  return oldest;
+}
+
+KeyTracker::ChangedKey KeyTracker::apply_next_change(TimestampUs tick, int64_t generation, HistoryOf history_of) {
+  const auto node = changes_.extract(changes_.begin());
+  const std::string& key = node.key();
+  ChangedKey changed{key, stores_rows_ ? row_of(key) : node.mapped().first_row};
+  if (definition_.row_key) {
+    changed.removed = change_rows(key, node.mapped(), tick, generation, history_of);
+  } else if (changed.row.empty() || node.mapped().rows > 0) {
+    const KeyState before = state_of(key);
+    KeyStep next = step(before, changed.row.empty() ? KeyEvent::kRowsRemoved : KeyEvent::kRowAdded, tick, times_);
     if (next.action == KeyAction::kWait) {
-      if (const std::optional<KeyHistory> history = history_of(node.key(), row)) next = with_history(next, *history, times_);
+      if (const std::optional<KeyHistory> history = history_of(key, changed.row)) next = with_history(next, *history, times_);
     }
-    if (auto transition = apply_step(node.key(), before, next, row)) transitions.push_back(*std::move(transition));
-    on_changed(node.key(), row);
+    apply_step(key, before, next, changed.row);
   }
-  return transitions;
+  return changed;
+}
+
+std::vector<FiringKey> KeyTracker::change_rows(const std::string& key, const Change& change, TimestampUs tick, int64_t generation,
+                                               HistoryOf history_of) {
+  std::vector<std::string> removed;
+  std::vector<std::string> added;
+  for (const auto& [row, weight] : change.weights) {
+    int64_t count = stores_rows_ ? 0 : weight;
+    if (const auto stored = rows_.find(key + row)) std::memcpy(&count, stored->data(), sizeof count);
+    if ((count > 0) != (count - weight > 0)) (count > 0 ? added : removed).push_back(row);
+  }
+  std::vector<FiringKey> ended = key_rows_.update(key, removed, added);
+  const KeyHistory history = added.empty() ? KeyHistory() : history_of(key, added.front()).value_or(KeyHistory());
+  const TimestampUs appeared = history.waiting_since == streams::kNoTime ? tick : std::min(tick, history.waiting_since);
+  for (const std::string& row : added) {
+    if (history.is_notified && !stores_rows_) break;
+    key_rows_.put(key, {{appeared, firing_id(definition_.name, generation, row, appeared)}, row, history.is_notified});
+  }
+  const KeyState state = state_of(key);
+  const TimestampUs inherited_end = times_.cooldown_us == 0 ? streams::kNoTime : history.fired + times_.cooldown_us;
+  if (inherited_end > std::max(tick, cooldown_end(state)))
+    apply_step(key, state, with_cooldown(state, inherited_end, tick, times_), {});
+  follow_queue(key, tick);
+  return ended;
+}
+
+void KeyTracker::follow_queue(const std::string& key, TimestampUs at) {
+  KeyState state = state_of(key);
+  if (state.phase == KeyState::Phase::kWaiting) {
+    if (key_rows_.find(key, {state.appeared, state.id})) return;
+    apply_step(key, state, step(state, KeyEvent::kRowsRemoved, at, times_), {});
+    state = state_of(key);
+  }
+  if (std::optional<KeyRows::Entry> next = key_rows_.oldest(key, false))
+    apply_step(key, state, wait_for_row(state, next->firing.appeared, next->firing.id, at, times_), std::move(next->row));
+}
+
+void KeyTracker::end_cooldown(const std::string& key, TimestampUs fired, TimestampUs at) {
+  if (times_.cooldown_us == 0) return;
+  transitions_.push_back({KeyAction::kEndCooldown, key, 0, fired, {}});
+  const KeyState state = state_of(key);
+  if (cooldown_end(state) == fired + times_.cooldown_us)
+    apply_step(key, state, with_cooldown(state, streams::kNoTime, at, times_), {});
+}
+
+bool KeyTracker::repeat(const std::string& key, const FiringKey& firing, TimestampUs at) {
+  if (!definition_.row_key) {
+    const KeyState state = state_of(key);
+    if (state.phase == KeyState::Phase::kWaiting) return false;
+    apply_step(key, state, wait_for_row(state, firing.appeared, firing.id, at, times_), row_of(key));
+    return true;
+  }
+  // A firing from a definition without a row key is about any row.
+  std::optional<KeyRows::Entry> entry = key_rows_.find(key, firing);
+  if (!entry) entry = key_rows_.oldest(key, true);
+  if (!entry) return false;
+  key_rows_.erase(key, *entry);
+  key_rows_.put(key, {firing, entry->row, false});
+  follow_queue(key, at);
+  return true;
+}
+
+void KeyTracker::adopt(const std::string& key, const std::vector<FiringRecord>& earlier) {
+  key_rows_.adopt(key, earlier);
+  follow_queue(key, streams::kNoTime);
 }
 
 std::optional<TimestampUs> KeyTracker::next_timer() const {
@@ -90,24 +159,25 @@ std::optional<TimestampUs> KeyTracker::next_timer() const {
   return end;
 }
 
-std::vector<KeyTracker::Transition> KeyTracker::expire_timers(TimestampUs tick, size_t keys_max) {
-  std::vector<std::string> keys;
-  timers_.scan({}, [&](std::string_view key, std::string_view) {
-    if (time_of(key) != tick || keys.size() == keys_max) return false;
-    keys.emplace_back(key.substr(kTimeBytes));
-    return true;
+void KeyTracker::expire_next_timer() {
+  std::string key;
+  timers_.scan({}, [&](std::string_view timer, std::string_view) {
+    key = timer.substr(kTimeBytes);
+    return false;
   });
-  std::vector<Transition> transitions;
-  for (const std::string& key : keys) {
-    const KeyState before = state_of(key);
-    if (auto transition = apply_step(key, before, step(before, KeyEvent::kTimerExpired, tick, times_),
-                                     stores_rows_ ? row_of(key) : std::string()))
-      transitions.push_back(*std::move(transition));
-  }
-  return transitions;
+  const KeyState before = state_of(key);
+  const FiringKey firing{before.appeared, before.id};
+  const KeyStep next = step(before, KeyEvent::kTimerExpired, before.expires_at, times_);
+  const std::string row = next.action == KeyAction::kFire ? row_of(key, firing) : std::string();
+  apply_step(key, before, next, row);
+  if (!definition_.row_key || next.action != KeyAction::kFire) return;
+  WEIR_ASSERT(!row.empty(), firing.id);
+  stores_rows_ ? key_rows_.put(key, {firing, row, true}) : key_rows_.erase(key, {firing, row, false});
+  follow_queue(key, before.expires_at);
 }
 
 std::string KeyTracker::notified_row(std::string_view key) const {
+  if (definition_.row_key) return key_rows_.oldest(key, true).value_or(KeyRows::Entry()).row;
   return state_of(key).phase == KeyState::Phase::kWaiting ? std::string() : row_of(key);
 }
 
@@ -120,23 +190,17 @@ void KeyTracker::for_each_row(FunctionRef<void(std::string_view)> visit) const {
 
 void KeyTracker::for_each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
   states_.scan_all([&](std::string_view key, std::string_view) {
-    const KeyState state = state_of(key);
-    const TimestampUs until = state.phase == KeyState::Phase::kWaiting ? state.cooldown_until : state.expires_at;
+    const TimestampUs until = cooldown_end(state_of(key));
     if (until != streams::kNoTime) visit(key, until - times_.cooldown_us);
     return true;
   });
 }
 
-std::optional<KeyTracker::Transition> KeyTracker::apply_step(const std::string& key, const KeyState& before, const KeyStep& next,
-                                                             std::string row) {
+void KeyTracker::apply_step(const std::string& key, const KeyState& before, const KeyStep& next, std::string row) {
   set_state(key, before, next.state);
-  switch (next.action) {
-    case KeyAction::kNothing: return std::nullopt;
-    case KeyAction::kWait: return Transition{next.action, key, next.state.appeared, next.state.expires_at, std::move(row)};
-    case KeyAction::kCancel:
-    case KeyAction::kFire: return Transition{next.action, key, before.appeared, before.expires_at, std::move(row)};
-  }
-  WEIR_UNREACHABLE();
+  if (next.action == KeyAction::kNothing) return;
+  const KeyState& waiting = next.action == KeyAction::kWait ? next.state : before;
+  transitions_.push_back({next.action, key, waiting.appeared, waiting.expires_at, std::move(row), waiting.id});
 }
 
 KeyState KeyTracker::state_of(std::string_view key) const {
@@ -145,7 +209,8 @@ KeyState KeyTracker::state_of(std::string_view key) const {
   return {.phase = static_cast<KeyState::Phase>(bytes->front()),
           .expires_at = time_of(bytes->substr(1)),
           .cooldown_until = time_of(bytes->substr(1 + kTimeBytes)),
-          .appeared = time_of(bytes->substr(1 + 2 * kTimeBytes))};
+          .appeared = time_of(bytes->substr(1 + 2 * kTimeBytes)),
+          .id = bytes->size() > 1 + 3 * kTimeBytes ? static_cast<uint64_t>(time_of(bytes->substr(1 + 3 * kTimeBytes))) : 0};
 }
 
 void KeyTracker::set_state(const std::string& key, const KeyState& before, const KeyState& now) {
@@ -157,6 +222,10 @@ void KeyTracker::set_state(const std::string& key, const KeyState& before, const
     states_.put(key, bytes_of(now));
     timers_.put(timer_key(now.expires_at, key), {});
   }
+}
+
+std::string KeyTracker::row_of(std::string_view key, const FiringKey& firing) const {
+  return definition_.row_key ? key_rows_.find(key, firing).value_or(KeyRows::Entry()).row : row_of(key);
 }
 
 // An encoded row is never empty, because every plan has a column.

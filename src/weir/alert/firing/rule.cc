@@ -61,6 +61,24 @@ KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTim
   WEIR_UNREACHABLE();
 }
 
+TimestampUs cooldown_end(const KeyState& state) {
+  if (state.phase == Phase::kNone) return streams::kNoTime;
+  return state.phase == Phase::kWaiting ? state.cooldown_until : state.expires_at;
+}
+
+KeyStep wait_for_row(const KeyState& state, TimestampUs appeared, uint64_t id, TimestampUs at, const KeyTimes& times) {
+  WEIR_ASSERT(state.phase != Phase::kWaiting);
+  KeyState next = waiting(appeared, cooldown_end(state), times);
+  next.expires_at = std::max(next.expires_at, at);
+  next.id = id;
+  return {next, KeyAction::kWait};
+}
+
+KeyStep with_cooldown(const KeyState& state, TimestampUs until, TimestampUs at, const KeyTimes& times) {
+  const KeyState idle = cooldown_state(at, until);
+  return state.phase == Phase::kWaiting ? wait_for_row(idle, state.appeared, state.id, at, times) : KeyStep{idle};
+}
+
 KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTimes& times) {
   WEIR_ASSERT(wait.action == KeyAction::kWait);
   const TimestampUs at = wait.state.appeared;

@@ -9,7 +9,7 @@
 //
 // All times are event time. Every state has an expiry time, so no state is kept forever.
 // A row that returns during the cooldown and still exists at its end fires then, so a persistent problem is reported. Further
-// rows of a key that has just fired (in an alert without GROUP BY) count as already notified.
+// rows of a key that has just fired count as already notified, unless the alert queues them (key_rows.h).
 #pragma once
 
 #include <cstdint>
@@ -26,6 +26,7 @@ struct KeyState {
   TimestampUs expires_at = 0;      // the end of the delay (kWaiting) or of the cooldown; unused in kNone
   TimestampUs cooldown_until = 0;  // the end of a cooldown that was running when the row arrived, or streams::kNoTime
   TimestampUs appeared = 0;        // when the row of the waiting firing appeared
+  uint64_t id = 0;                 // of that firing; 0 if it follows from the key and `appeared`
   friend bool operator==(const KeyState&, const KeyState&) = default;
 };
 
@@ -35,7 +36,7 @@ enum class KeyEvent : uint8_t {
   kTimerExpired,  // event time has reached `ends`
 };
 
-enum class KeyAction : uint8_t { kNothing, kWait, kCancel, kFire };
+enum class KeyAction : uint8_t { kNothing, kWait, kCancel, kFire, kEndCooldown };
 
 struct KeyStep {
   KeyState state;
@@ -50,6 +51,13 @@ struct KeyTimes {
 // For kRowAdded and kRowsRemoved, `at` may be after `state.expires_at`, because the alert postpones its timers until it has
 // caught up.
 KeyStep step(const KeyState& state, KeyEvent event, TimestampUs at, const KeyTimes& times);
+
+// The end of the key's cooldown, or streams::kNoTime.
+TimestampUs cooldown_end(const KeyState& state);
+// Lets a key that is not waiting wait for a row that appeared earlier. It fires at `at` at the earliest.
+KeyStep wait_for_row(const KeyState& state, TimestampUs appeared, uint64_t id, TimestampUs at, const KeyTimes& times);
+// Replaces the cooldown with one that ends at `until`, which may be streams::kNoTime.
+KeyStep with_cooldown(const KeyState& state, TimestampUs until, TimestampUs at, const KeyTimes& times);
 
 // The history of a key under the alert's previous definition.
 struct KeyHistory {

@@ -101,6 +101,7 @@ std::string output_text(const DataflowDefinition& dataflow) {
   std::string text;
   if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition)) {
     text += fmt::format("\nalert delay {} cooldown {} key {}", alert->delay_us, alert->cooldown_us, fmt::join(alert->key, " "));
+    if (alert->row_key) text += fmt::format(" rows {}", fmt::join(*alert->row_key, " "));
   } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
                         sink->is_transactional ? " in transactions" : "");
@@ -119,10 +120,12 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
       .name = made.object->name,
       .plan = made.plan,
       .key = made.key,
+      .row_key = made.row_key,
       .delay_us = made.delay_us,
       .cooldown_us = made.cooldown_us,
       .text = made.object->text,
-      .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit, made.time_zone},
+      .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit, made.time_zone,
+                 made.withdraws_on_resolve, made.reminder_us},
       .skips_history = made.skips_history,
   };
   for (const sql::CreateAlert::Notification& notification : made.notifications) {

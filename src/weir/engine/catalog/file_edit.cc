@@ -205,6 +205,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
       entry->sql = object->text;
       entry->resolution = object->resolution;
+      if (old.kind == entry->kind) entry->withdrawals = old.withdrawals;
       if (old.kind == entry->kind) entry->silences = old.silences;
       const bool stays_paused = object->source_connector != nullptr && old.pause && old.pause->cause == Pause::Cause::kUser;
       entry->pause = stays_paused ? old.pause : std::nullopt;

@@ -132,6 +132,17 @@ void write_silences(const std::vector<alert::Silence>& silences, codec::JsonWrit
   json.end_array();
 }
 
+Result<std::vector<alert::Silence::Match>> parse_matches(const codec::JsonValue& item) {
+  const codec::JsonValue* const object = item.field("matches");
+  if (object == nullptr) return fail(ErrorCode::kMalformedFile, "field \"matches\" is missing");
+  std::vector<alert::Silence::Match> matches;
+  for (const auto& match : object->fields) {
+    matches.push_back({match.name, {}});
+    for (const codec::JsonValue& value : match.value.items) matches.back().values.push_back(value.text);
+  }
+  return matches;
+}
+
 Result<void> parse_silences(const codec::JsonValue& list, std::vector<alert::Silence>& silences) {
   for (const codec::JsonValue& item : list.items) {
     alert::Silence& silence = silences.emplace_back();
@@ -141,12 +152,30 @@ Result<void> parse_silences(const codec::JsonValue& list, std::vector<alert::Sil
     silence.until_us = static_cast<int64_t>(until);
     WEIR_TRY(silence.user, text_field(item, "user"));
     WEIR_TRY(silence.comment, text_field(item, "comment"));
-    const codec::JsonValue* const matches = item.field("matches");
-    if (matches == nullptr) return fail(ErrorCode::kMalformedFile, "field \"matches\" is missing");
-    for (const auto& match : matches->fields) {
-      silence.matches.push_back({match.name, {}});
-      for (const codec::JsonValue& value : match.value.items) silence.matches.back().values.push_back(value.text);
-    }
+    WEIR_TRY(silence.matches, parse_matches(item));
+  }
+  return {};
+}
+
+void write_withdrawals(const std::vector<alert::Withdrawal>& withdrawals, codec::JsonWriter& json) {
+  if (withdrawals.empty()) return;
+  json.key("withdrawals").begin_array();
+  for (const alert::Withdrawal& withdrawal : withdrawals) {
+    json.begin_object().field("at", withdrawal.at_us).field("firing", withdrawal.firing).key("matches").begin_object();
+    for (const auto& [column, values] : withdrawal.matches) json.key(column).array(values);
+    json.end_object().end_object();
+  }
+  json.end_array();
+}
+
+Result<void> parse_withdrawals(const codec::JsonValue* list, std::vector<alert::Withdrawal>& withdrawals) {
+  if (list == nullptr) return {};
+  for (const codec::JsonValue& item : list->items) {
+    alert::Withdrawal& withdrawal = withdrawals.emplace_back();
+    WEIR_TRY(const uint64_t at, number_field(item, "at"));
+    withdrawal.at_us = static_cast<int64_t>(at);
+    WEIR_TRY(withdrawal.firing, text_field(item, "firing"));
+    WEIR_TRY(withdrawal.matches, parse_matches(item));
   }
   return {};
 }
@@ -171,6 +200,7 @@ std::string entry_text(const ObjectEntry& entry) {
     for (const auto& [column, text] : entry.comments) json.field(column, text);
     json.end_object();
   }
+  write_withdrawals(entry.withdrawals, json);
   write_silences(entry.silences, json);
   write_version_fields(entry, json);
   if (entry.resume) write_resume(*entry.resume, json);
@@ -209,6 +239,7 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   if (const codec::JsonValue* const comments = object.field("comments")) {
     for (const auto& comment : comments->fields) entry.comments[comment.name] = comment.value.text;
   }
+  WEIR_CHECK(parse_withdrawals(object.field("withdrawals"), entry.withdrawals));
   if (const codec::JsonValue* const silences = object.field("silences")) WEIR_CHECK(parse_silences(*silences, entry.silences));
   if (const codec::JsonValue* const resume = object.field("resume")) {
     WEIR_TRY(entry.resume, parse_resume(*resume));

@@ -122,6 +122,7 @@ struct ObjectEntry {
   std::optional<Pause> pause = {};
   std::map<std::string, std::string> comments = {};        // as in sql::Object
   std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
+  std::vector<alert::Withdrawal> withdrawals = {};         // the latest of an alert, oldest first
   std::vector<alert::Silence> silences = {};               // of an alert; some may have expired
   std::optional<streams::ResumeRequest> resume = {};       // the last one; its job may have applied it
   std::string unknown_kind = {};                           // of a later release; the object is then an invalid source

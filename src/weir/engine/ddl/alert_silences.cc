@@ -37,6 +37,24 @@ Result<void> apply_silence(const sql::SetSilence& change, alert::Silence silence
   return {};
 }
 
+// A job applies a withdrawal when it next runs, so a recent one, and any of a paused alert, must stay.
+Result<void> apply_withdrawal(const sql::SetSilence& change, int64_t now_us, ObjectEntry& entry) {
+  constexpr size_t kWithdrawalsMax = 200;
+  constexpr int64_t kWithdrawalAgeMinUs = 60'000'000;
+  std::vector<alert::Withdrawal>& withdrawals = entry.withdrawals;
+  if (withdrawals.size() >= kWithdrawalsMax) {
+    if (withdrawals.front().at_us + kWithdrawalAgeMinUs > now_us || entry.pause)
+      return fail(SqlState::kProgramLimitExceeded,
+                  fmt::format("an alert can have at most {} withdrawals in a minute, and no further one while it is paused; list "
+                              "several values with IN",
+                              kWithdrawalsMax));
+    withdrawals.erase(withdrawals.begin());
+  }
+  withdrawals.push_back({{}, change.firing, now_us});
+  for (const auto& [column, values] : change.matches) withdrawals.back().matches.push_back({column, values});
+  return {};
+}
+
 }  // namespace
 
 Result<void> apply_silences(const std::vector<sql::Prepared>& prepared, const std::string& user, int64_t now_us,
@@ -44,7 +62,9 @@ Result<void> apply_silences(const std::vector<sql::Prepared>& prepared, const st
   for (const sql::Prepared& one : prepared) {
     const auto* const change = one.is_skipped ? nullptr : std::get_if<sql::SetSilence>(&one.what);
     const auto entry = change == nullptr ? file.objects.end() : std::ranges::find(file.objects, change->name, &ObjectEntry::name);
-    if (entry != file.objects.end()) WEIR_CHECK(apply_silence(*change, {{}, now_us, 0, user, change->comment}, entry->silences));
+    if (entry == file.objects.end()) continue;
+    WEIR_CHECK(change->withdraws ? apply_withdrawal(*change, now_us, *entry)
+                                 : apply_silence(*change, {{}, now_us, 0, user, change->comment}, entry->silences));
   }
   return {};
 }

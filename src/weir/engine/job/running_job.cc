@@ -249,7 +249,7 @@ void RunningJob::update_options(const JobSpec& wanted) {
   late_writers_.set_view_readers(wanted);
   for (const DataflowDefinition& dataflow : wanted.dataflows) {
     if (alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name))
-      alert->set_silences(std::get<alert::Definition>(dataflow.definition).silences);
+      alert->set_controls(std::get<alert::Definition>(dataflow.definition));
   }
 }
 

@@ -1,4 +1,4 @@
-// Parses ALTER ALERT ... SILENCE, ALTER ALERT ... UNSILENCE and TEST ALERT.
+// Parses ALTER ALERT ... SILENCE, UNSILENCE or WITHDRAW, and TEST ALERT.
 #include <utility>
 
 #include "weir/sql/parser/grammar.h"
@@ -38,7 +38,7 @@ bool is_at_silence(const TokenStream& in) {
   if (!in.is_at("alter") || !in.peek(1).is_word("alert")) return false;
   size_t at = in.peek(2).is_word("if") && in.peek(3).is_word("exists") ? 5 : 3;
   while (in.peek(at).is_symbol(".")) at += 2;
-  return in.peek(at).is_word("silence") || in.peek(at).is_word("unsilence");
+  return in.peek(at).is_word("silence") || in.peek(at).is_word("unsilence") || in.peek(at).is_word("withdraw");
 }
 
 Result<Statement> parse_silence(TokenStream& in) {
@@ -46,6 +46,7 @@ Result<Statement> parse_silence(TokenStream& in) {
   SilenceStatement silence;
   silence.if_exists = in.take_words("if exists");
   WEIR_TRY(silence.name, parse_object_name(in, "an alert name"));
+  silence.withdraws = in.is_at("withdraw");
   const bool begins = in.take().is_word("silence");
   if (begins && in.take_words("for")) {
     in.take_words("interval");
@@ -54,6 +55,8 @@ Result<Statement> parse_silence(TokenStream& in) {
     if (!in.take_words("until")) return in.unexpected("FOR 'interval' or UNTIL 'timestamp'");
     if (!in.take_words("timestamptz")) in.take_words("timestamp with time zone");
     WEIR_TRY(silence.until, in.expect_string("a timestamp in single quotes, such as '2030-01-01 08:00+01'"));
+  } else if (silence.withdraws && in.take_words("firing")) {
+    WEIR_TRY(silence.firing, in.expect_string("the ID of a firing in single quotes"));
   }
   silence.has_condition = in.take_words("where");
   if (silence.has_condition && !in.take_words("true")) {

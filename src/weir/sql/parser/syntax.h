@@ -168,6 +168,8 @@ struct SilenceStatement {
   bool if_exists = false;
   std::optional<Identifier> duration;
   std::optional<Identifier> until;
+  bool withdraws = false;
+  std::optional<Identifier> firing;
   bool has_condition = false;
   std::vector<ColumnValues> matches;
   Identifier comment;

@@ -11,6 +11,7 @@
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
 
@@ -132,13 +133,29 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
   return key;
 }
 
+std::optional<std::vector<size_t>> alert_row_key(const CreateAlert& alert, const Query& query) {
+  const auto beyond_key = [&](std::vector<size_t> columns) {
+    std::erase_if(columns, [&](size_t column) { return std::ranges::count(alert.key, column) > 0; });
+    return columns;
+  };
+  const streams::PlanProperties properties = streams::properties_of(*alert.plan);
+  if (properties.is_unique(alert.key) || beyond_key(query.is_keyed ? query.key : first_columns(query.visible)).empty())
+    return std::nullopt;
+  // Events never disappear, so they would queue without end behind a cooldown.
+  if (streams::is_append_only(*alert.plan)) return alert.cooldown_us > 0 ? std::nullopt : std::optional(std::vector<size_t>());
+  if (query.is_keyed) return beyond_key(query.key);
+  return properties.unique_keys.empty() ? std::vector<size_t>() : beyond_key(properties.unique_keys.front());
+}
+
 Result<void> bind_notification_policy(const SourceText& text, const CreateAlertStatement& statement, const Object& object,
                                       CreateAlert& alert) {
   alert.sends_resolved = statement.send_resolved.has_value();
-  if (alert.sends_resolved && object.is_append_only) {
-    return text.error_at(*statement.send_resolved, SqlState::kInvalidObjectDefinition,
-                         "SEND RESOLVED requires a query whose rows can disappear",
-                         "query the current state, for example with GROUP BY and HAVING, or from a table with a primary key");
+  if ((alert.sends_resolved || alert.withdraws_on_resolve || alert.reminder_us > 0) && object.is_append_only) {
+    const std::string_view option = alert.withdraws_on_resolve ? "on_resolve" : "remind_every";
+    return text.error_at(
+        statement.send_resolved.value_or(statement.name.at), SqlState::kInvalidObjectDefinition,
+        fmt::format("{} requires a query whose rows can disappear", alert.sends_resolved ? "SEND RESOLVED" : option),
+        "query the current state, for example with GROUP BY and HAVING, or from a table with a primary key");
   }
   for (const NotificationCall& call : statement.notifications) {
     for (const Option& argument : call.arguments) {
@@ -172,6 +189,12 @@ Result<AlertKind> bind_alert_kind(const SourceText& text, const Identifier& valu
                        "supported values: 'incident', 'notification'");
 }
 
+Result<bool> bind_on_resolve(const SourceText& text, const Identifier& value) {
+  if (value.text == "send" || value.text == "withdraw") return value.text == "withdraw";
+  return text.error_at(value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"on_resolve\"",
+                       "supported values: 'send', 'withdraw'");
+}
+
 Result<columnar::TimeZone> bind_alert_time_zone(const SourceText& text, const Identifier& value) {
   // A POSIX offset is rejected, because 'UTC+2' would be two hours behind UTC.
   const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(value.text);
@@ -194,6 +217,10 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
       others.push_back(option);
     } else if (name == "kind") {
       WEIR_TRY(alert.kind, bind_alert_kind(text, option.value));
+    } else if (name == "on_resolve") {
+      WEIR_TRY(alert.withdraws_on_resolve, bind_on_resolve(text, option.value));
+    } else if (name == "remind_every") {
+      WEIR_TRY(alert.reminder_us, bind_duration_text(text, option.value, false));
     } else if (name == "time_zone") {
       WEIR_TRY(const columnar::TimeZone zone, bind_alert_time_zone(text, option.value));
       alert.time_zone = zone.name();
@@ -206,7 +233,8 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
                              "supported values: 'fire', 'skip'");
     } else {
       return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
-                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history", "kind"}));
+                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history",
+                                                "on_resolve", "remind_every", "kind"}));
     }
   }
   return others;
@@ -256,6 +284,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   object->reads = planner.reads();
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   alert.plan = object->physical_plan;
+  if (statement.key && context.catalog.rules().tracks_alert_rows) alert.row_key = alert_row_key(alert, query);
   WEIR_CHECK(bind_notification_policy(text, statement, *object, alert));
   alert.object = std::move(object);
   return Prepared{"CREATE ALERT", std::move(alert)};

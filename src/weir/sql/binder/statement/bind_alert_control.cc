@@ -1,4 +1,4 @@
-// Binds ALTER ALERT ... SILENCE, ALTER ALERT ... UNSILENCE and TEST ALERT.
+// Binds ALTER ALERT ... SILENCE, UNSILENCE or WITHDRAW, and TEST ALERT.
 #include <map>
 #include <set>
 #include <string>
@@ -18,6 +18,7 @@ namespace {
 
 constexpr size_t kSilenceValuesMax = 1000;  // per column
 constexpr size_t kSilenceCommentBytesMax = 4096;
+constexpr size_t kFiringIdDigits = 16;
 
 Result<columnar::Value> bind_alert_constant(const SourceText& text, const Identifier& written, const columnar::Type& type) {
   const auto cast = columnar::make_cast(columnar::make_literal({columnar::Type{}, written.text}), type);
@@ -57,7 +58,7 @@ Result<AlertValues> bind_alert_values(const SourceText& text, const Identifier& 
 Result<Prepared> bind_statement(const StatementContext& context, const SilenceStatement& statement) {
   const SourceText& text = context.text;
   WEIR_TRY(const ObjectPtr alert, object_named(context, statement.name, "alert", statement.if_exists, "ALTER"));
-  SetSilence change{.name = statement.name.text, .comment = statement.comment.text};
+  SetSilence change{.name = statement.name.text, .comment = statement.comment.text, .withdraws = statement.withdraws};
   if (alert == nullptr) return Prepared{"ALTER ALERT", std::move(change), true};
   if (change.comment.size() > kSilenceCommentBytesMax)
     return text.error_at(statement.comment.at, SqlState::kProgramLimitExceeded,
@@ -67,6 +68,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const SilenceSt
   } else if (statement.until) {
     WEIR_TRY(const columnar::Value until, bind_alert_constant(text, *statement.until, {columnar::TypeKind::kTimestamptz}));
     change.until_us = std::get<int64_t>(until.datum);
+  } else if (statement.firing) {
+    change.firing = statement.firing->text;
+    if (change.firing.size() != kFiringIdDigits || change.firing.find_first_not_of("0123456789abcdef") != std::string::npos)
+      return text.error_at(statement.firing->at, SqlState::kInvalidParameterValue, "invalid ID of a firing",
+                           "an ID has 16 hexadecimal digits in lowercase");
   } else {
     change.ends_all = !statement.has_condition;
   }
