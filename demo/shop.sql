@@ -49,15 +49,15 @@ CREATE MATERIALIZED VIEW also_viewed WITH (allowed_lateness = '1 hour') AS
   FROM (SELECT *, row_number() OVER (PARTITION BY product_id ORDER BY times DESC, other_id) AS place FROM pairs) AS ranked
   WHERE place <= 3;
 
--- Offer a discount, at most once a day, to a shopper who views a product five times and does not buy it within 20 seconds
-CREATE ALERT hesitant_shopper AS
+-- Offer a discount, at most once a week, to a shopper who views a product five times and does not buy it within 20 seconds
+CREATE ALERT hesitant_shopper WITH (kind = 'notification', on_resolve = 'withdraw') AS
   WITH hesitant AS (
     SELECT user_id, product_id, product, count(*) FILTER (WHERE event = 'view') AS looks
     FROM events GROUP BY user_id, product_id, product
     HAVING count(*) FILTER (WHERE event = 'view') >= 5 AND count(*) FILTER (WHERE event = 'purchase') = 0)
   SELECT h.*, coalesce(r.other, 'rest of our range') AS recommended
   FROM hesitant AS h LEFT JOIN also_viewed AS r ON r.product_id = h.product_id AND r.place = 1
-  KEY (user_id, product_id) DELAY '20 seconds' COOLDOWN '1 day'
+  KEY (user_id) DELAY '20 seconds' COOLDOWN '7 days'
   NOTIFY email(to => 'shopper-{{user_id}}@shop.example', subject => 'Still thinking about the {{product}}?',
                body => 'You looked at the {{product}} {{looks}} times. Take 10 % off today with the code STILL-{{product_id}}.
 Shoppers who viewed it also viewed the {{recommended}}.');

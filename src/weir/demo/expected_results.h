@@ -37,6 +37,7 @@ class ExpectedResults {
   const std::map<int64_t, Hour>& hours() const { return hours_; }  // keyed by window start, in microseconds
   const ExpectedRecommendations& recommendations() const { return recommendations_; }
   // Returns the pairs for which an email must have been sent by event time `until_us`.
+  // The cooldown has no effect, because a shopper of the scenario hesitates over at most one product.
   std::set<Pair> emails(int64_t until_us) const;
 
  private:

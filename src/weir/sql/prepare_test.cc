@@ -78,14 +78,14 @@ TEST(SqlPrepare, clauses_of_the_shop) {
   EXPECT_THAT(std::get<CreateMaterializedView>((*prepared)[1].what).view.key, ElementsAre(0));
   EXPECT_THAT(std::get<CreateMaterializedView>((*prepared)[3].what).view.key, IsEmpty());
   const auto& alert = std::get<CreateAlert>((*prepared)[prepared->size() - 2].what);  // the dashboard is last
-  EXPECT_THAT(alert.key, ElementsAre(0, 1));
+  EXPECT_THAT(alert.key, ElementsAre(0));
   EXPECT_EQ(alert.delay_us, 20'000'000);
-  EXPECT_EQ(alert.cooldown_us, 86'400'000'000);
+  EXPECT_EQ(alert.cooldown_us, 7 * 86'400'000'000);
   ASSERT_EQ(alert.notifications.size(), 1U);
   EXPECT_EQ(alert.notifications[0].arguments[0],
             std::make_pair(std::string("to"), std::string("shopper-{{user_id}}@shop.example")));
   EXPECT_THAT(catalog.dependents("events"), ::testing::SizeIs(9));
-  EXPECT_TRUE(catalog.find("hesitant_shopper")->text.starts_with("CREATE ALERT hesitant_shopper AS\n  WITH hesitant"));
+  EXPECT_TRUE(catalog.find("hesitant_shopper")->text.starts_with("CREATE ALERT hesitant_shopper WITH ("));
 }
 
 Catalog shop() {
