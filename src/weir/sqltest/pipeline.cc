@@ -226,8 +226,10 @@ class PipelineBuilder {
       return define(is_changed ? head + with_clause(options) + tail : text_until(at_.end));
     }
     note(fmt::format("the {} connector of sink", connector), sink.name.text, "its rows are only computed");
+    const std::string on_delete(option_text(options, "on_delete"));
     std::erase_if(options, [](const sql::Option& one) { return one.name.text != "ttl" && one.name.text != "allowed_lateness"; });
     const std::string state_options = with_clause(options);
+    if (!on_delete.empty()) options.push_back({{"on_delete", {}}, {on_delete, {}}});
     options.push_back({{"topic", {}}, {fmt::format("weir-test-sink-{}", pipeline_.outputs.size()), {}}});
     if (define(head + with_clause(options) + tail)) return {};
     // Unlike a topic, the target of a connector may accept changing rows without a key.
