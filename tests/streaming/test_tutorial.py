@@ -2,61 +2,19 @@
 
 import re
 import signal
-import subprocess
 import time
 from pathlib import Path
 
-from support.node import NodeTest
-from support.waiting import WAIT_SECONDS
 from test_dashboards import Viewer
+from tutorial_page import PageTest
 
 PAGE = (Path(__file__).resolve().parents[2] / "docs/tutorial.md").read_text()
-# Directs the page's commands to the node of the test.
-PRELUDE = """
-weir() {
-  if [[ $2 == -c ]]; then "$program" "$@" --server "$server"; else "$program" "$@" --url "$url"; fi
-}
-curl() { command curl --silent --show-error --fail --noproxy '*' "$url/${1#localhost:8080/}" "${@:2}"; }
-"""
 
 
-class TutorialTest(NodeTest):
-    def next_block(self, language):
-        found, text = self.blocks.pop(0)
-        self.assertEqual(found, language, text)
-        return text
-
-    def shell(self, script):
-        node = self.node
-        variables = node.environment | {"program": node.weir, "url": node.url, "server": f"127.0.0.1:{node.port + 3}"}
-        command = ["bash", "-ec", PRELUDE + script]
-        done = subprocess.run(
-            command, input="", capture_output=True, text=True, cwd=node.work, env=variables, timeout=WAIT_SECONDS
-        )
-        self.assertEqual(done.returncode, 0, script + done.stderr)
-        return done.stdout + done.stderr
-
-    def run_once(self, pattern):
-        self.assertRegex(self.shell(self.next_block("sh")), pattern)
-
-    def run_until(self, *patterns):
-        """Repeats a block that only reads."""
-        script = self.next_block("sh")
-
-        def matches():
-            output = self.shell(script)
-            return all(re.search(pattern, output) for pattern in patterns) or output
-
-        self.eventually(matches, True, what=f"the output {patterns}")
-
-    def append_to_file(self):
-        with (self.node.work / "fridges.sql").open("a") as file:
-            file.write(self.next_block("sql"))
-
+class TutorialTest(PageTest):
     def test_tutorial(self):
         """Property: each step has the result that the page describes. Fails if a block is outdated, or has no check here."""
-        self.blocks = re.findall(r"^```(\w*)\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
-        self.assertRegex(self.next_block("sh"), r"^weir serve --data-dir \S+$")
+        self.open_page(PAGE, "fridges.sql")
         self.node = self.new_node()
         self.node.has_relay, self.node.default_overrides = False, ()
         self.node.start()
