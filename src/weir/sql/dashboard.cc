@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/columnar/time/calendar.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/statement/bind_select.h"
@@ -32,17 +33,45 @@ std::optional<std::string> variable_value(const Dashboard::Variable& variable, c
   return array + "\"}";
 }
 
-Result<PlanPtr> within_time_range(const PlanPtr& plan, size_t column, const DashboardSelection& selection) {
+// The start of an interval that ends at `end`. Days and months follow the calendar of their zone.
+int64_t start_of_bin_ending(int64_t end, const TimeBins& bins) {
+  constexpr int64_t kMonthsMax = 12'000;
+  const int64_t length_us = std::clamp<int64_t>(bins.us, 0, -kEarliestRangeUs);
+  if (bins.months == 0 && length_us % columnar::detail::kDayUs != 0) return end - length_us;
+  const columnar::TimeZone zone = columnar::TimeZone::find(bins.time_zone).value_or(columnar::TimeZone());
+  const int64_t local = zone.to_local(end);
+  const int64_t day = columnar::detail::floor_days(local);
+  columnar::detail::CivilDate date = columnar::detail::civil_of(day);
+  const int64_t month = date.year * 12 + date.month - 1 - std::clamp<int64_t>(bins.months, 0, kMonthsMax);
+  date.year = columnar::detail::floor_divide(month, 12);
+  date.month = static_cast<int>(month - date.year * 12) + 1;
+  date.day = std::min(date.day, columnar::detail::days_in_month(date.year, date.month));
+  return zone.to_utc(local - (day - columnar::detail::days_of(date)) * columnar::detail::kDayUs - length_us);
+}
+
+// Keeps the rows whose time is in the range, or whose interval overlaps it.
+Result<PlanPtr> within_time_range(const PlanPtr& plan, size_t column, const DashboardSelection& selection,
+                                  const Catalog& catalog) {
+  std::optional<TimeBins> bins = column_origins(*plan, catalog)[column].bins;
+  if (!bins && plan->schema->fields[column].type.kind == TypeKind::kDate) bins = TimeBins{.us = columnar::detail::kDayUs};
   const bool is_local = plan->schema->fields[column].type.kind != TypeKind::kTimestamptz;
   const columnar::Type type{is_local ? TypeKind::kTimestamp : TypeKind::kTimestamptz};
   WEIR_TRY(const ExpressionPtr time, columnar::make_cast(column_of(*plan->schema, column), type));
   const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(selection.time_zone);
   std::vector<ExpressionPtr> conditions;
-  for (const auto& [comparison, bound] : {std::pair(">=", selection.from_us), std::pair("<=", selection.to_us)}) {
-    if (!bound) continue;
-    const int64_t local = zone ? zone->to_local(*bound) : *bound + selection.utc_offset_us;
-    conditions.push_back(checked_call(comparison, {time, columnar::make_literal({type, is_local ? local : *bound})}));
+  const auto in_column = [&](int64_t bound) {
+    if (!is_local) return bound;
+    return zone ? zone->to_local(bound) : bound + selection.utc_offset_us;
+  };
+  const auto require = [&](const char* comparison, int64_t bound) {
+    conditions.push_back(checked_call(comparison, {time, columnar::make_literal({type, bound})}));
+  };
+  if (bins && is_local) bins->time_zone.clear();
+  if (selection.from_us) {
+    const int64_t from = in_column(*selection.from_us);
+    require(bins ? ">" : ">=", bins && !bins->is_end ? start_of_bin_ending(from, *bins) : from);
   }
+  if (selection.to_us) require("<=", in_column(*selection.to_us) + (bins && bins->is_end ? bins->us : 0));
   return filtered(plan, conditions);
 }
 
@@ -82,7 +111,7 @@ Result<PreparedPanel> bind_panel_query(const StatementContext& context, const Se
                                  : std::nullopt;
   panel.is_filtered = time && use == PanelTime::kFiltered;
   if (panel.is_filtered && selection.from_us) {
-    WEIR_TRY(planned.query.plan, within_time_range(planned.query.plan, *time, selection));
+    WEIR_TRY(planned.query.plan, within_time_range(planned.query.plan, *time, selection, context.catalog));
   }
   panel.is_reversed = time && !planned.limit && planned.offset == 0 && order_newest_first(planned.query, *time);
   planned.limit = std::min<uint64_t>(planned.limit.value_or(UINT64_MAX), kDashboardRowsMax + 1);

@@ -38,7 +38,8 @@ struct Dashboard {
     bool reads_clock = false;             // or a system table: the result changes without a change of `views`
     bool reads_topics = false;
     bool uses_time_range = false;
-    Options options = {};  // of the panel
+    bool is_append_only = false;  // apart from its LIMIT and the time range
+    Options options = {};         // of the panel
   };
   struct Variable {
     VariableBinding binding;  // with the default value

@@ -47,6 +47,8 @@
   const warning = $derived(result?.warnings.join('\n'));
   const is_low = $derived(size_of(panel).height <= kLowPanel);
   const has_time = $derived(has_time_axis(columns));
+  const shows_range = $derived(has_time && !['table', 'text', 'funnel'].includes(panel.kind));
+  const ignores_range = $derived(range !== 'all' && columns.length > 0 && !panel.uses_time_range && !shows_range);
 
   // `live.now` advances once per second, and a result can be newer.
   const now = $derived(Math.max(live.now, result?.updated ?? 0));
@@ -63,6 +65,7 @@
     {:else}
       <span class="description muted" title={panel.options.description}>{panel.options.description ?? ''}</span>
     {/if}
+    {#if ignores_range}<span class="unranged note" title="The time range does not apply to this panel.">Ignores range</span>{/if}
     <div class="panel-tools">
       {#if tools}
         {@render tools()}
@@ -105,8 +108,9 @@
 <style>
   .panel { display: flex; flex-direction: column; height: 100%; }
   .panel > header { flex: none; gap: var(--s2); }
-  h2, .description { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  h2, .description, .unranged { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
   .description { flex: 1 1 0; }
+  .unranged { flex: 0 100 auto; min-width: 24px; }
   .panel-tools { display: flex; flex: none; align-items: center; gap: var(--s2); white-space: nowrap; }
   .content { display: flex; flex: 1; flex-direction: column; min-height: 0; }
   .error { font-size: var(--t2); overflow-wrap: anywhere; }

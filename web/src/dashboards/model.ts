@@ -10,6 +10,8 @@ export interface Panel {
   title: string;
   options: Options;
   sql: string | null; // optional for text and firings
+  uses_time_range?: true; // the node applies it to the query
+  is_append_only?: true; // its rows never change or disappear
 }
 export interface Variable {
   name: string;

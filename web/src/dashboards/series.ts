@@ -4,7 +4,7 @@ import type { Cell, Column } from '../lib/query.js';
 import { format_number, type Figure } from './figures.js';
 import type { TimeRange } from './model.js';
 import type { Origin } from './selectable.js';
-import { calendar_of, name_text, time_in, time_text, type Calendar } from './times.js';
+import { calendar_of, overlaps, name_text, time_in, time_text, type Calendar } from './times.js';
 import { columns_with, is_numeric, is_time, figure_in, number_in } from './values.js';
 import { browser_zone, kDay } from './zone.js';
 
@@ -123,7 +123,7 @@ export const to_series = (
     const x = x_of(row, i);
     if (x == null) return void ++unplaced;
     [extent.from, extent.to] = [Math.min(extent.from, x), Math.max(extent.to, x)];
-    if (axis === 'time' && range && (x < range.from || x > range.to)) return;
+    if (axis === 'time' && range && !overlaps(range, x, first!, zone)) return;
     const prefix = namers.map((name_of) => name_of(row));
     roles.values.forEach((column, n) => {
       const name = (prefix.length && roles.values.length === 1 ? prefix : [...prefix, value_names[n]]).join(' · ');

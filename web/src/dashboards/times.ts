@@ -1,5 +1,6 @@
 // Reads the times of a result, and labels them in a time zone as moments, days, months, quarters or years.
 import type { Cell, Column } from '../lib/query.js';
+import type { TimeRange } from './model.js';
 import {
   browser_zone,
   from_local,
@@ -24,6 +25,17 @@ export const time_in = (cell: Cell | undefined, zone = browser_zone): number | n
   const [, day, clock = '00:00:00', fraction = '', offset] = parts;
   const at = Date.parse(`${day}T${clock}${fraction.slice(0, 4)}${offset ?? 'Z'}${offset?.length === 3 ? ':00' : ''}`);
   return Number.isNaN(at) ? null : offset ? at : from_local(at, zone);
+};
+
+// Whether a time of `column` is in the range, or its interval overlaps it. Days and months follow the calendar of their zone.
+export const overlaps = ({ from, to }: TimeRange, at: number, column: Column, shown: string): boolean => {
+  const { months, ms } = column.interval ?? { months: 0, ms: column.type === 'date' ? kDay : 0 };
+  if (column.is_end) return at > from && at - ms <= to;
+  if (at >= from) return at <= to;
+  if (!months && (!ms || ms % kDay)) return at + ms > from;
+  const zone = has_zone(column) ? (column.time_zone ?? 'UTC') : shown;
+  const start = new Date(to_local(at, zone));
+  return from_local(start.setUTCMonth(start.getUTCMonth() + months) + ms, zone) > from;
 };
 
 // How the times of one column are labelled.

@@ -42,6 +42,8 @@ std::string dashboard_json(const sql::Object& object, const std::string& unit, b
   json.end_array().key("panels").begin_array();
   for (const sql::Dashboard::Panel& panel : dashboard.panels) {
     add_dashboard_options(json.begin_object().field("kind", panel.kind).field("title", panel.title), panel.options);
+    if (panel.query && dashboard.queries[*panel.query].uses_time_range) json.field("uses_time_range", true);
+    if (panel.query && dashboard.queries[*panel.query].is_append_only) json.field("is_append_only", true);
     json.field("sql", sql_of(panel.query)).end_object();
   }
   return json.end_array().end_object().take();
