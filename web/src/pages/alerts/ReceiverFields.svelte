@@ -10,6 +10,8 @@
     to: 'To',
     subject: 'Subject',
     body: 'Body',
+    reply_to: 'Reply to',
+    unsubscribe_url: 'Unsubscribe URL',
     html: 'HTML body',
     resolved_subject: 'Subject when resolved',
     resolved_body: 'Body when resolved',
@@ -21,7 +23,9 @@
 
   const preset = $derived(preset_of(notification));
   const is_email = $derived(notification.type === 'email');
-  const main = $derived(is_email ? ['to', 'subject', 'body'] : preset === 'PagerDuty' ? [] : ['url']);
+  const main = $derived(
+    is_email ? ['to', 'subject', 'body', 'reply_to', 'unsubscribe_url'] : preset === 'PagerDuty' ? [] : ['url'],
+  );
   const others = $derived.by(() => {
     const offered = is_email ? ['html', 'resolved_subject', 'resolved_body', 'resolved_html'] : ['url', 'body', 'resolved_body'];
     const given = Object.keys(notification.arguments).filter((name) => name !== 'on_doubt');
@@ -45,7 +49,7 @@
 
 {#snippet argument(name: string)}
   {@const value = notification.arguments[name] ?? ''}
-  <Field label={kLabels[name] ?? `Header ${name.slice('header_'.length).replaceAll('_', '-')}`}>
+  <Field label={kLabels[name] ?? name.replace(/^header_/, 'Header ').replaceAll('_', '-')}>
     {#if /body|html/.test(name)}
       <textarea
         rows="3"

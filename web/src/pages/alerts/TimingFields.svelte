@@ -5,6 +5,11 @@
   import type { Definition } from './definition.js';
 
   let { alert = $bindable(), columns, has_key }: { alert: Definition; columns: string[]; has_key: boolean } = $props();
+
+  const set_option = (name: string, value: string) => {
+    if (value.trim()) alert.options[name] = value;
+    else delete alert.options[name];
+  };
 </script>
 
 <section class="s" aria-labelledby="form-timing">
@@ -31,6 +36,24 @@
       <input type="number" min="1" step="1" placeholder="No limit" bind:value={alert.limit_per_hour} />
     </Field>
   </div>
+  <div class="fields">
+    <Field label="Kind" hint="A notification, such as a mail to a customer, is not shown as a problem.">
+      <select bind:value={() => alert.options.kind ?? 'incident', (kind) => set_option('kind', kind === 'incident' ? '' : kind)}>
+        <option value="incident">Incident</option>
+        <option value="notification">Notification</option>
+      </select>
+    </Field>
+    <Field label="Remind every" hint="Repeats the message while the condition holds, such as 4 hours.">
+      <input type="text" bind:value={() => alert.options.remind_every ?? '', (time) => set_option('remind_every', time)} />
+    </Field>
+  </div>
   {#if alert.group_wait}<ColumnChoice label="One group for each" {columns} bind:chosen={alert.group_by} />{/if}
   <label class="check"><input type="checkbox" bind:checked={alert.send_resolved} />Notify when the condition has resolved</label>
+  <label class="check">
+    <input
+      type="checkbox"
+      bind:checked={
+        () => alert.options.on_resolve === 'withdraw', (is_on) => set_option('on_resolve', is_on ? 'withdraw' : '')
+      } />Withdraw unsent messages when the condition has resolved
+  </label>
 </section>
