@@ -8,6 +8,7 @@
 #include "weir/codec/json.h"
 #include "weir/columnar/time/time_zone.h"
 #include "weir/console/live/dashboard_feeds.h"
+#include "weir/console/panel_alert/alert_query.h"
 #include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
 #include "weir/http/json_response.h"
@@ -21,6 +22,7 @@ constexpr int64_t kSourceRecordsDefault = 1000;
 constexpr int64_t kSourceRecordsMax = 100'000;
 constexpr Duration kSourceRecordsTimeMax = 100s;
 constexpr size_t kSelectedRowBytesMax = size_t{5} << 20;
+constexpr size_t kPanelAlertBytesMax = size_t{256} << 10;
 constexpr std::string_view kSelectedRowTypes[] = {"application/json", "application/x-www-form-urlencoded"};
 
 Result<int64_t> range_milliseconds(const http::Field& parameter) {
@@ -105,6 +107,8 @@ void DashboardRoutes::add_routes(http::Router& router) {
   router.add("POST", "/api/dashboards/preview", *this, &DashboardRoutes::preview, sql_body());
   router.add("POST", "/api/dashboards/records", *this, &DashboardRoutes::records,
              {.content_types = kSelectedRowTypes, .body_bytes_max = kSelectedRowBytesMax});
+  router.add("POST", "/api/panel-alert", *this, &DashboardRoutes::panel_alert,
+             {.content_types = kSelectedRowTypes, .body_bytes_max = kPanelAlertBytesMax});
   router.add("GET", "/api/dashboards/{name}", *this, &DashboardRoutes::get);
 }
 
@@ -149,6 +153,13 @@ Task<http::Response> DashboardRoutes::records(http::Request request) {
   query->time_max = kSourceRecordsTimeMax;
   Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(*query), request.gone);
   co_return found ? http::json_response(std::move(found->records)) : sql_error(found.error());
+}
+
+Task<http::Response> DashboardRoutes::panel_alert(http::Request request) {
+  const Result<PanelAlertRequest> parsed = parse_panel_alert_request(request.body);
+  if (!parsed) co_return http::json_error(parsed.error());
+  Result<std::string> json = panel_alert_json(*parsed);
+  co_return json ? http::json_response(std::move(*json)) : http::json_error(json.error());
 }
 
 }  // namespace weir::console

@@ -1,4 +1,5 @@
-// The routes that list dashboards, return their definitions and source records, and preview them (docs/http.md, "Dashboards").
+// The routes that list dashboards, return their definitions and source records, preview them, and write the alerts of their
+// panels (docs/http.md, "Dashboards").
 //
 // Owner: Console. `engine` must outlive it.
 #pragma once
@@ -23,6 +24,7 @@ class DashboardRoutes {
   Task<http::Response> get(http::Request request);
   Task<http::Response> preview(http::Request request);
   Task<http::Response> records(http::Request request);
+  Task<http::Response> panel_alert(http::Request request);
 
   EngineReader& engine_;
 };

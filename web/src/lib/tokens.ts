@@ -94,18 +94,3 @@ export const split_order = (sql: string): { query: string; order: string } => {
       .trim(),
   };
 };
-
-// Replaces each :name that `expressions` has. A colon in brackets after an operand belongs to an array slice.
-export const substitute = (sql: string, expressions: Map<string, string>): string => {
-  let brackets = 0;
-  let previous: Token | undefined;
-  const parts = tokens_of(sql).map((token) => {
-    const is_slice = brackets > 0 && previous != null && (previous.kind !== 'sign' || previous.text === ')');
-    if (is_code(token)) previous = token;
-    brackets += Number(token.text === '[') - Number(token.text === ']');
-    if (token.kind !== 'parameter' || is_slice) return token.text;
-    const name = token.text[1] === '"' ? token.text.slice(2, -1).replaceAll('""', '"') : token.text.slice(1).toLowerCase();
-    return expressions.get(name) ?? token.text;
-  });
-  return parts.join('');
-};

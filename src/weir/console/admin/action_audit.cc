@@ -11,8 +11,13 @@ namespace weir::console {
 namespace {
 
 // These routes change nothing, or record their own statements.
-constexpr std::string_view kUnauditedPaths[] = {
-    "/sql", "/api/query", "/api/describe", "/api/encode", "/api/dashboards/preview", "/api/dashboards/records"};
+constexpr std::string_view kUnauditedPaths[] = {"/sql",
+                                                "/api/query",
+                                                "/api/describe",
+                                                "/api/encode",
+                                                "/api/dashboards/preview",
+                                                "/api/dashboards/records",
+                                                "/api/panel-alert"};
 constexpr const char* kHttpAuditAction = "HTTP";
 
 // The router decodes the path and this function does not, so an encoded path can only cause an additional entry.

@@ -6,6 +6,7 @@
   import AlertForm from './AlertForm.svelte';
   import PanelAlert from './PanelAlert.svelte';
   import { new_definition, type Alert } from './definition.js';
+  import { stored_condition } from './panel_choice.js';
 
   const name = $derived(route.id === 'edit' ? route.query.get('alert') : null);
   const alerts = poll<{ alerts: Alert[] }>(() => (name == null ? null : '/api/alerts'), Infinity);
@@ -37,7 +38,11 @@
       This alert was loaded from the file <code>{stored.unit}</code>. Copy the statement into that file to keep the change there.
     </p>
   {/if}
-  {#key stored}<AlertForm initial={stored.definition} stored={name} version={stored.version} />{/key}
+  {#key stored}
+    {#await stored_condition(stored.definition) then condition}
+      <AlertForm initial={stored.definition} stored={name} version={stored.version} {condition} />
+    {/await}
+  {/key}
 {:else if alerts.value}
   <p class="blank">
     {stored ? 'You are not permitted to see or change the definition of this alert.' : 'This alert does not exist.'}

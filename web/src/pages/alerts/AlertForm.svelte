@@ -26,16 +26,16 @@
   import { zone_of } from './alert_times.js';
   import type { Mode, Query } from './condition.js';
   import { alert_path, clauses_of, inputs_of, query_error, type Definition, type TestResult } from './definition.js';
-  import type { WatchedPanel } from './panel_condition.js';
+  import type { PanelCondition } from './panel_choice.js';
   import { kPresets, missing_argument } from './presets.js';
 
   interface Props {
     initial: Definition;
     stored?: string | null;
     version?: string | null;
-    panel?: WatchedPanel; // what a new alert watches
+    condition?: PanelCondition; // of an alert on a panel
   }
-  let { initial, stored = null, version, panel }: Props = $props();
+  let { initial, stored = null, version, condition }: Props = $props();
 
   const kModes = {
     threshold: 'A value crosses a threshold',
@@ -47,17 +47,25 @@
 
   let alert = $state(untrack(() => structuredClone(initial)));
   let name = $state(untrack(() => stored ?? ''));
-  let mode = $state<Mode>(untrack(() => (initial.query ? 'sql' : 'threshold')));
+  let mode = $state<Mode>(untrack(() => condition?.mode ?? (initial.query ? 'sql' : 'threshold')));
   let columns = $state.raw<string[]>([]);
   let error = $state<string | null>(null);
+  let is_waiting = $state(false); // for the query of a panel
   let is_saving = $state(false);
   let is_testing = $state(false);
   let tested = $state.raw<TestResult[]>([]);
   const replacement = new Replacement('alert');
   const review = new ChangeReview();
 
-  const modes = $derived(Object.entries(kModes).filter(([value]) => !panel || value !== 'lag'));
-  const clauses = $derived(clauses_of(alert));
+  const modes = $derived(Object.entries(kModes).filter(([value]) => !condition || value !== 'lag'));
+  // The choices for a panel are stored only with the query that they produced.
+  let chosen = $state.raw<Query | null>(untrack(() => ({ ...initial, panel: initial.options.panel })));
+  const clauses = $derived.by(() => {
+    const options = { ...alert.options };
+    if (chosen?.panel && chosen.query === alert.query) options.panel = chosen.panel;
+    else delete options.panel;
+    return clauses_of({ ...alert, options });
+  });
   const sql_name = $derived(quoted((stored ?? name.trim()) || 'new_alert'));
   const statement = $derived(
     `CREATE ${stored == null || replacement.recreates ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`,
@@ -69,6 +77,7 @@
     const missing = alert.notifications.map(missing_argument).find(Boolean);
     return missing ? `Enter ${missing}, or remove the receiver.` : null;
   });
+  const is_blocked = $derived(incomplete != null || is_waiting);
   // Such an alert uses the wall clock; see docs/alerts.md, "Alerts over views".
   const reads_only_views = $derived.by(() => {
     const kinds = inputs_of(alert.query).map((input) => (input === 'topics' ? 'source' : object(input)?.kind));
@@ -77,6 +86,7 @@
   const starts_now = $derived(reads_only_views || (alert.options.history === 'skip' && query_error(alert.query) == null));
 
   const use = (query: Query | null) => {
+    chosen = query;
     alert.query = query?.query ?? '';
     alert.key = query?.key ?? null;
   };
@@ -104,7 +114,7 @@
 
   const save = async (event: SubmitEvent) => {
     event.preventDefault();
-    if (incomplete || is_saving) return;
+    if (is_blocked || is_saving) return;
     const saved = stored ?? name.trim();
     is_saving = true;
     const sql = statement;
@@ -123,7 +133,7 @@
 
 <ReviewDialog {review} />
 
-<div class="alert-form">
+<div class="alert-form" aria-busy={is_waiting}>
   <form onsubmit={save}>
     <section class="s" aria-labelledby="form-condition">
       <header><h2 id="form-condition">Condition</h2></header>
@@ -137,7 +147,11 @@
           </select>
         </Field>
       </div>
-      {#if panel}<PanelFields {mode} {panel} change={use} />{:else}<ConditionFields {mode} change={use} />{/if}
+      {#if condition}
+        <PanelFields {mode} {condition} change={use} wait={(next) => (is_waiting = next)} />
+      {:else}
+        <ConditionFields {mode} change={use} />
+      {/if}
       {#if mode === 'sql'}
         <Field label="Query" hint="The alert fires for each new row.">
           <textarea rows="6" spellcheck="false" bind:value={alert.query}></textarea>
@@ -169,14 +183,11 @@
     {#if error != null}<SqlError {error} />{/if}
     <EditConflict {replacement} />
     <div class="row">
-      <button type="submit" class="b main" disabled={incomplete != null || is_saving}>
+      <button type="submit" class="b main" disabled={is_blocked || is_saving}>
         {stored == null ? 'Create alert' : 'Save alert'}
       </button>
-      <button
-        type="button"
-        class="b"
-        disabled={incomplete != null || !alert.notifications.length}
-        onclick={() => (is_testing = true)}>Send test</button>
+      <button type="button" class="b" disabled={is_blocked || !alert.notifications.length} onclick={() => (is_testing = true)}
+        >Send test</button>
       <a class="b" href={href_of('alerts') + (stored == null ? '' : '?alert=' + encodeURIComponent(stored))}>Cancel</a>
       {#if incomplete}<span class="note">{incomplete}</span>{/if}
     </div>
@@ -189,7 +200,7 @@
           It appears once the condition is complete.
         </p>{/if}
     </section>
-    <Backtest name={stored ?? name.trim()} zone={zone_of(alert)} {clauses} {starts_now} disabled={incomplete != null} />
+    <Backtest name={stored ?? name.trim()} zone={zone_of(alert)} {clauses} {starts_now} disabled={is_blocked} />
   </div>
 </div>
 {#if is_testing}<TestDialog

@@ -2,14 +2,24 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import Field from '../../parts/Field.svelte';
-  import { flag_option } from '../../dashboards/model.js';
   import { kPresets, span_title } from '../../dashboards/selection.js';
   import { kComparisons, type Mode, type Query } from './condition.js';
-  import { default_choice, has_range, kPoints, layout_of, panel_absence, panel_threshold, points_of } from './panel_condition.js';
-  import type { Point, WatchedPanel } from './panel_condition.js';
+  import { panel_query, with_role, type PanelCondition, type PanelQuery } from './panel_choice.js';
 
-  let { mode, panel, change }: { mode: Mode; panel: WatchedPanel; change: (query: Query | null) => void } = $props();
+  interface Props {
+    mode: Mode;
+    condition: PanelCondition; // at first
+    change: (query: Query | null) => void;
+    wait: (is_waiting: boolean) => void; // for the query of the current choices
+  }
+  let { mode, condition, change, wait }: Props = $props();
 
+  const kPoints = {
+    latest: 'The latest point',
+    early: 'The current or the last complete interval',
+    complete: 'The last complete interval',
+    any: 'Every row',
+  };
   const kHints = {
     latest: 'Earlier points do not fire.',
     early: 'Fires at once, and resolves when a whole interval is normal.',
@@ -17,23 +27,29 @@
     any: 'The condition holds while any row matches.',
   };
 
-  const choice = $state(untrack(() => default_choice(panel)));
-  let picked = $state<Point | null>(null);
-  const { columns, values, series, time } = $derived(layout_of(panel));
-  const points = $derived(points_of(panel, choice));
-  const point = $derived(picked ?? points[0]!);
-  const comparable = $derived(columns.filter((column) => column !== time || column.name === choice.column));
-  const ranges = $derived(panel.last == null || kPresets.includes(panel.last) ? kPresets : [panel.last, ...kPresets]);
-  const range_hint = $derived(
-    (panel.is_range_fixed ? 'The dashboard showed fixed times. The range of an alert always ends now. ' : '') +
-      (choice.last == null ? '' : 'A series resolves when its last point leaves the range.'),
-  );
-  const result = $derived((mode === 'absence' ? panel_absence : panel_threshold)(panel, { ...choice, point }));
+  const { panel, choice: first } = untrack(() => condition);
+  const [[time], values] = [with_role(panel.columns, 'time'), with_role(panel.columns, 'value')];
+  const comparable = panel.columns.filter((column) => column !== time || column.name === first.column);
+  const ranges = !first.last || kPresets.includes(first.last) ? kPresets : [first.last, ...kPresets];
+
+  const choice = $state({ ...first });
+  let result = $state.raw<PanelQuery>({ points: [], variables: [], has_range: false });
+  const point = $derived(choice.point ?? result.points[0] ?? 'any');
+  const bindings = $derived(panel.bindings?.filter(({ name }) => result.variables.includes(name)) ?? []);
+  const range_hint = $derived(choice.last ? 'It always ends now. A series resolves when its last point leaves the range.' : '');
 
   $effect(() => {
+    wait(mode !== 'sql');
     if (mode === 'sql') return;
-    const query = typeof result === 'string' ? null : result;
-    untrack(() => change(query));
+    const request = { mode, choice: { ...choice }, panel };
+    let is_current = true;
+    void panel_query(request).then((response) => {
+      if (!is_current) return;
+      result = 'value' in response ? response.value : { ...result, problem: response.error };
+      change(result.problem ? null : { query: result.query!, key: result.key!, panel: JSON.stringify(request) });
+      wait(false);
+    });
+    return () => (is_current = false);
   });
 </script>
 
@@ -58,10 +74,10 @@
     </Field>
     <Field label="Value"><input type="text" spellcheck="false" bind:value={choice.value} /></Field>
   </div>
-  {#if time}
+  {#if time && result.points.length}
     <Field label="Applies to" hint={kHints[point]}>
-      <select bind:value={() => point, (next) => (picked = next)}>
-        {#each points as value (value)}<option {value}>{kPoints[value]}</option>{/each}
+      <select bind:value={() => point, (next) => (choice.point = next)}>
+        {#each result.points as value (value)}<option {value}>{kPoints[value]}</option>{/each}
       </select>
     </Field>
   {/if}
@@ -72,7 +88,7 @@
       <input type="number" min="0" step="any" bind:value={choice.null_minutes} />
     </Field>
   {/if}
-  {#if has_range(panel)}
+  {#if result.has_range}
     <Field label="Time range" hint={range_hint}>
       <select bind:value={() => choice.last ?? 0, (last) => (choice.last = last || null)}>
         <option value={0}>All time</option>
@@ -80,20 +96,17 @@
       </select>
     </Field>
   {/if}
-  {#if flag_option(panel.options, 'stacked')}
+  {#if panel.is_stacked}
     <label class="check"><input type="checkbox" bind:checked={choice.is_total} />Compare the total of the stack</label>
   {/if}
 {/if}
 {#if mode !== 'sql'}
-  {#if typeof result === 'string'}
-    <p class="note warn" role="status">{result}</p>
+  {#if result.problem}
+    <p class="note warn" role="status">{result.problem}</p>
   {:else}
     <p class="note">
-      Watches the panel <b>{panel.title}</b>{series.length || !choice.column
-        ? `, once for each ${result.key?.join(' and ')}`
-        : ''}.
+      Watches the panel <b>{panel.title}</b>{result.has_series ? `, once for each ${result.key?.join(' and ')}` : ''}.
     </p>
-    {#each panel.bindings as { name, value } (name)}<p class="note">Variable <code>{name}</code> is {value ?? 'not set'}.</p
-      >{/each}
+    {#each bindings as { name, value } (name)}<p class="note">Variable <code>{name}</code> is {value ?? 'not set'}.</p>{/each}
   {/if}
 {/if}

@@ -22,6 +22,7 @@ export interface Condition {
 export interface Query {
   query: string;
   key: string[] | null;
+  panel?: string; // the option that stores the choices for a panel
 }
 
 export const kComparisons = {
@@ -35,32 +36,32 @@ export const kComparisons = {
 
 export const is_time = ({ type }: Column): boolean => type.startsWith('timestamp');
 
-export const list_of = (names: string[]): string => names.map(quoted).join(', ');
+const list_of = (names: string[]): string => names.map(quoted).join(', ');
 
 export const unused_name = (name: string, taken: string[]): string =>
   taken.includes(name) ? unused_name(`${name}_`, taken) : name;
 
 // The constant with which a column is compared, or null if `value` is not valid for it. A real would be widened to match a number.
-export const constant_of = (column: Column, value: string): string | null => {
+const constant_of = (column: Column, value: string): string | null => {
   if (!is_number(column) || column.type.endsWith(']')) return value ? sql_literal(value) : null;
   if (!/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?$/i.test(value.trim())) return null;
   return column.type === 'real' ? sql_literal(value.trim()) : value.trim();
 };
 
 // The query for the first row of each key in `order`.
-export const latest_rows = (items: string, from: string, key: string[], order: string): string =>
+const latest_rows = (items: string, from: string, key: string[], order: string): string =>
   key.length
     ? `SELECT DISTINCT ON (${list_of(key)}) ${items} FROM ${from} ORDER BY ${list_of(key)}, ${order}`
     : `SELECT ${items} FROM ${from} ORDER BY ${order} LIMIT 1`;
 
 // A row from a fast clock would remain the latest, and hide the real ones. Until it is due, it counts only if it matches.
-export const kClockTolerance = "INTERVAL '5 minutes'";
-export const matches_or_is_due = (condition: string, time: string): string =>
+const kClockTolerance = "INTERVAL '5 minutes'";
+const matches_or_is_due = (condition: string, time: string): string =>
   `CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${time} END <= now()`;
 
 // Like latest_rows(), but prefers the current rows, so that one matching row in the far future does not keep its key firing.
 // `length` is that of the time's intervals in ms.
-export const latest_current_rows = (names: string[], from: string, key: string[], order: string, time: string, length = 0) => {
+const latest_current_rows = (names: string[], from: string, key: string[], order: string, time: string, length = 0) => {
   const priority = unused_name('priority', names);
   const is_current = `${time} BETWEEN now() - INTERVAL '${3600 + Math.ceil(length / 500)} seconds' AND now() + INTERVAL '24 hours'`;
   const rows = `SELECT *, 1 AS ${priority} FROM due WHERE ${is_current}\n      UNION ALL SELECT *, 2 FROM due`;
@@ -70,15 +71,15 @@ export const latest_current_rows = (names: string[], from: string, key: string[]
 
 // A condition on now() before the search for the latest record would keep every record in memory, so it applies to these only.
 const kNewestRows = 100;
-export const newest_rows = (names: string[], from: string, groups: string[], order: string, count = kNewestRows): string => {
+const newest_rows = (names: string[], from: string, groups: string[], order: string): string => {
   const place = unused_name('place', names);
   const over = `${groups.length ? `PARTITION BY ${groups.join(', ')} ` : ''}ORDER BY ${order}`;
   const ranked = `SELECT ${list_of(names)}, row_number() OVER (${over}) AS ${place}\n    FROM ${from}`;
-  return `SELECT ${list_of(names)} FROM (\n    ${ranked}) AS ranked WHERE ${place} <= ${count}`;
+  return `SELECT ${list_of(names)} FROM (\n    ${ranked}) AS ranked WHERE ${place} <= ${kNewestRows}`;
 };
 
 // The clauses from FROM on that find the silent keys. The rows with NULL keep a key whose times are all in the future.
-export const silent_keys = (from: string, key: string[], time: { name: string; due: string; end: string }, minutes: number) => {
+const silent_keys = (from: string, key: string[], time: { name: string; due: string; end: string }, minutes: number) => {
   const select = (cell: string) => `SELECT ${[...key.map(quoted), cell].join(', ')} FROM ${from}`;
   const rows = `${select(quoted(time.name))} WHERE ${time.due} <= now()\n    UNION ALL ${select('NULL')}`;
   const having = key.length ? `GROUP BY ${list_of(key)} HAVING` : 'HAVING count(*) > 0 AND';
@@ -86,8 +87,8 @@ export const silent_keys = (from: string, key: string[], time: { name: string; d
 };
 
 // An average of numeric values has 16 fractional digits, which a message would show.
-export const is_padded = ({ type, scale }: Column): boolean => type === 'numeric' && scale == null;
-export const trimmed = (name: string): string => `trim_scale(${quoted(name)}) AS ${quoted(name)}`;
+const is_padded = ({ type, scale }: Column): boolean => type === 'numeric' && scale == null;
+const trimmed = (name: string): string => `trim_scale(${quoted(name)}) AS ${quoted(name)}`;
 
 // A local time can be ahead by its unknown offset.
 const due_time = (time: string, columns: Column[]): string => {
@@ -126,10 +127,11 @@ const threshold = (condition: Condition, columns: Column[]): Query | null => {
   const whole = unused_name('relation', names);
   const cells = names.map((name) => (name === column && is_padded(compared) ? trimmed(name) : quoted(name))).join(', ');
   const items = key.length ? cells : `${sql_literal(relation)} AS ${whole}, ${cells}`;
-  return {
-    query: `SELECT ${items} FROM ${from} WHERE ${matches}`,
-    key: key.length ? key : [whole],
-  };
+  const query = `SELECT ${items} FROM ${from} WHERE ${matches}`;
+  // With several rows for a key, each new value would be a row with its own delay.
+  const worst = quoted(column) + (comparison.startsWith('<') ? '' : ' DESC');
+  const is_coarse = series.some((name) => !key.includes(name));
+  return { query: is_coarse ? latest_rows('*', `(${query}) AS matching`, key, worst) : query, key: key.length ? key : [whole] };
 };
 
 const absence = ({ relation, key, time, minutes }: Condition, columns: Column[]): Query | null => {

@@ -213,6 +213,7 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
     if (!seen.insert(name).second)
       return text.error_at(option.name.at, SqlState::kSyntaxError,
                            fmt::format("parameter \"{}\" specified more than once", name));
+    if (name == "panel") continue;  // the choices of the console's form, which do not affect the alert
     if (is_state_option(option)) {
       others.push_back(option);
     } else if (name == "kind") {
