@@ -167,7 +167,7 @@ TEST(AlertDataflow, gives_up_after_a_day) {
   part.on_durable(1);
   const auto ref = part.outbox().next();
   ASSERT_TRUE(ref);
-  const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "connection refused", .is_server_unavailable = true};
+  const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "connection refused", .scope = FailureScope::kServer};
   EXPECT_FALSE(part.outbox().record_attempt(*ref, away, after(86'400)));
   EXPECT_TRUE(part.outbox().record_attempt(*ref, away, after(86'432)));
   EXPECT_EQ(state_of(part), State::kFailed);

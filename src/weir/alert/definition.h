@@ -47,6 +47,8 @@ struct Definition {
   bool skips_history = false;          // of the records from before the start, only rows that still exist then fire
   std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_controls()
   std::vector<Withdrawal> withdrawals = {};
+  uint64_t message_tag = 0;      // part of its message IDs, unless it is 0
+  std::string console_url = {};  // of the node that runs it, for {{alert.url}}
 };
 
 }  // namespace weir::alert

@@ -7,6 +7,8 @@ namespace weir::metadata::config_rows {
 
 // clang-format off
 inline constexpr ConfigOption kWeirRows[] = {
+    {"weir.alerts.truststore.location", kString, "", any(), kRestart,
+     kHonoured, "PEM file with CAs that alerts trust for the SMTP server and for webhooks, in addition to the system trust store."},
     {"weir.audit.required", kBoolean, "false", any(), kRestart,
      kHonoured, "Reject changes to topics, users, ACLs and other audited resources while the audit log is unavailable."},
     {"weir.balance.auto", kBoolean, "false", any(), kClusterWide,
@@ -97,10 +99,14 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "Threads over which the broker spreads socket I/O, TLS, batch validation and log writes. -1 means one per CPU that the process may use, at most 8; 0 is invalid."},
     {"weir.shards.threshold.percent", kInt, "75", between(0, 100), kRestart,
      kHonoured, "CPU usage of the broker, in percent of one core, below which it uses one shard, because that costs least. 0 always uses all shards."},
+    {"weir.smtp.auth.mechanism", kString, "auto", one_of("auto,plain,login,xoauth2"), kRestart,
+     kHonoured, "SASL mechanism for the user in weir.smtp.url; auto chooses a password mechanism that the server offers."},
     {"weir.smtp.from", kString, "", any(), kRestart,
      kHonoured, "Sender address of alert emails."},
     {"weir.smtp.password.file", kString, "", any(), kRestart,
-     kHonoured, "File that contains the password for the user in weir.smtp.url; read for each email."},
+     kHonoured, "File that contains the password, or the access token for xoauth2, of the user in weir.smtp.url; read for each email."},
+    {"weir.smtp.starttls", kString, "auto", one_of("auto,required,disabled"), kRestart,
+     kHonoured, "Whether smtp:// uses STARTTLS; auto requires it except on loopback without a user, and disabled is for a relay without TLS."},
     {"weir.smtp.url", kString, "", any(), kRestart,
      kHonoured, "SMTP server for alerts, as smtp://user@host:587 or smtps://user@host; if empty, emails appear only in the web console's inbox."},
     {"weir.sql.drain", kBoolean, "false", any(), kPerBroker,

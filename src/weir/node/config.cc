@@ -216,6 +216,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
       (!options.mqtt || is_loopback(options.mqtt->bind.host)) &&
       (!options.http || (is_loopback(options.http->bind.host) && !options.http->proxy.url));
   options.engine = read_engine_options(settings, input, state_dir, is_loopback_only, problems);
+  if (options.http) options.engine.sender.console_url = console_url_of(*options.http);
   if (number_of(settings, "weir.shards") == 0) {
     problems.push_back(problem_at(where_set(settings, "weir.shards"), "weir.shards = 0 is invalid: expected 1 to 64, or -1 for one per CPU"));
   }

@@ -68,6 +68,14 @@ bool DeliveryQueue::mark_unavailable(const std::string& name, MonoTime now, Dura
   return is_new;
 }
 
+void DeliveryQueue::postpone(const std::string& name, MonoTime probe_at) {
+  Server& server = servers_[name];
+  if (server.in_flight > 0) --server.in_flight;
+  server.failures = std::max(server.failures, 1U);
+  server.is_probing = false;
+  server.probe_at = probe_at;
+}
+
 const DeliveryQueue::Attempt* DeliveryQueue::first_waiting(const std::string& server) const {
   const auto found = servers_.find(server);
   return found == servers_.end() || found->second.waiting.empty() ? nullptr : &found->second.waiting.front();

@@ -47,6 +47,8 @@ class DeliveryQueue {
   void mark_available(const std::string& server);
   // Records that the server could not be reached. Returns true if it was previously considered available.
   bool mark_unavailable(const std::string& server, MonoTime now, Duration backoff_min, uint64_t random);
+  // Records that the attempt was not made, because the node backs off from the server until `probe_at`.
+  void postpone(const std::string& server, MonoTime probe_at);
   // The attempt that has waited longest for `server`, or null.
   const Attempt* first_waiting(const std::string& server) const;
   void drop_first_waiting(const std::string& server) { servers_.at(server).waiting.pop_front(); }

@@ -99,6 +99,7 @@ Task<void> Dispatcher::remove(AlertDataflow& alert) {
     env_.log.warning("alert {}: stopping without the response to {} of its messages", alert.name(), worker->in_flight);
   worker->stop.request_stop();
   (void)co_await worker->tasks.join();
+  sender_.close_idle_connections(kFarFuture);  // no other worker may be waiting to close them
   // A job that is still waiting for its inputs has stored no mark.
   if (streams::next_epoch_of(worker->job) > worker->first_epoch) {
     const Deadline deadline = Deadline::at(env_.executor.now() + kOutcomeStoreTimeMax);
@@ -125,7 +126,8 @@ Task<void> Dispatcher::run(Dispatcher* self, Worker* worker) {
     }
     const auto next = worker->in_flight < kInFlightMax ? worker->queue.next(executor.now()) : std::nullopt;
     if (!next) {
-      const MonoTime until = worker->in_flight < kInFlightMax ? worker->queue.next_at() : kFarFuture;
+      const MonoTime until = std::min(worker->in_flight < kInFlightMax ? worker->queue.next_at() : kFarFuture,
+                                      self->sender_.close_idle_connections(executor.now()));
       (void)co_await outbox.ready_signal().wait(executor, Deadline::at(until), worker->drain.token());
       slice.restart();
       continue;
@@ -143,7 +145,7 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
                                DeliveryQueue::Attempt attempt) {
   Outbox& outbox = worker->alert.outbox();
   streams::Job& job = worker->job;
-  SendOutcome outcome{.kind = Kind::kRetry, .is_server_unavailable = true};
+  SendOutcome outcome{.kind = Kind::kRetry, .scope = FailureScope::kServer};
   if (!message.is_email || self->has_relay_) {
     outbox.set_sending(attempt.ref, true);
     const runtime::StopToken drain = worker->drain.token();
@@ -151,6 +153,7 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
       outcome = co_await self->sender_.send(std::move(message), worker->stop.token(), {&job, drain});
   } else if (worker->requires_relay) {
     outcome.reason = kNoRelay;
+    outcome.retry_time = kMailRetryTime;
     worker->waits_for_relay = true;
   } else {
     outcome = {};  // the inbox is the only receiver
@@ -172,15 +175,17 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
   const MonoTime now = env_.executor.now();
   const TimestampUs wall = env_.clock.wall_ms() * 1000;
   const bool is_complete = outbox.record_attempt(attempt.ref, outcome, wall);
-  if (outcome.is_server_unavailable) {
-    if (worker.queue.mark_unavailable(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word())) {
+  if (outcome.scope != FailureScope::kMessage) {
+    if (outcome.is_postponed) {
+      worker.queue.postpone(server, now + *outcome.retry_after);
+    } else if (worker.queue.mark_unavailable(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word())) {
       env_.log.warning("alert {}: {} is unavailable: {}", worker.alert.name(), server, without_response(outcome.reason));
     }
     if (!is_complete) worker.queue.wait_for(server, attempt);
     for (size_t i = 0; i < kExpiredMax; ++i) {
       const DeliveryQueue::Attempt* const waiting = worker.queue.first_waiting(server);
-      if (waiting == nullptr || !outbox.is_expired(waiting->ref, wall)) break;
-      outbox.fail_expired(waiting->ref, outcome.reason, wall);
+      if (waiting == nullptr || !outbox.is_expired(waiting->ref, outcome, wall)) break;
+      outbox.fail_expired(waiting->ref, outcome, wall);
       worker.queue.drop_first_waiting(server);
     }
   } else {

@@ -7,7 +7,7 @@
 // Invariants:
 // - An attempt begins only after a durable epoch has marked its message, and proceeds only while this process owns the job. The
 //   outcomes of earlier attempts are in that epoch, so a crash leaves at most kServerSendsMax messages per server in doubt.
-// - A temporary failure is retried with exponential backoff for one day. A permanent rejection is recorded immediately.
+// - A temporary failure is retried with exponential backoff for its retry time. A permanent rejection is recorded immediately.
 #pragma once
 
 #include <memory>

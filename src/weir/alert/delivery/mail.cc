@@ -13,6 +13,7 @@ namespace {
 
 constexpr size_t kAddressBytesMax = 254;  // RFC 5321
 constexpr size_t kLineMax = 76;
+constexpr size_t kUnsubscribeUrlBytesMax = 978;  // a URL cannot be folded, and a line has at most 998 bytes
 
 bool is_printable(char c) { return c >= 0x20 && c < 0x7f; }
 
@@ -59,11 +60,41 @@ std::string encoded_words(std::string_view text, size_t used) {
 }
 
 // The display name before an address.
-std::string phrase(std::string name) {
-  std::string text = header_text(name, 6);
-  if (text != name) return text;
-  std::erase_if(name, [](char c) { return c == '"' || c == '\\'; });
-  return '"' + name + '"';
+std::string phrase(const std::string& name, size_t used) {
+  std::string quoted = "\"";
+  for (const char c : name) quoted.append(c == '"' || c == '\\' ? "\\" : "").push_back(c);
+  quoted += '"';
+  return header_text(quoted, used) == quoted ? quoted : encoded_words(name, used);
+}
+
+std::string unquoted_name(std::string_view name) {
+  if (name.size() < 2 || !name.starts_with('"') || !name.ends_with('"')) return std::string(name);
+  std::string result;
+  for (size_t i = 1; i + 1 < name.size(); ++i) {
+    if (name[i] == '\\' && i + 2 < name.size()) ++i;
+    result += name[i];
+  }
+  return result;
+}
+
+// The value of the header `header`.
+std::string mailbox_text(std::string_view header, const Address& address) {
+  if (address.name.empty()) return address.mail;
+  const size_t used = header.size() + 2;
+  const std::string name = phrase(address.name, used);
+  const std::string mail = " <" + address.mail + ">";
+  return name + (used + name.size() + mail.size() > kLineMax ? "\r\n" : "") + mail;
+}
+
+// Left to itself, libcurl prefers GSSAPI, which ignores the password.
+std::string login_options_of(SmtpMechanism mechanism) {
+  switch (mechanism) {
+    case SmtpMechanism::kPlain: return "AUTH=PLAIN";
+    case SmtpMechanism::kLogin: return "AUTH=LOGIN";
+    case SmtpMechanism::kXoauth2: return "AUTH=XOAUTH2";
+    case SmtpMechanism::kAuto: break;
+  }
+  return "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5;AUTH=DIGEST-MD5;AUTH=NTLM";
 }
 
 std::string date_header(TimestampUs sent) {
@@ -90,9 +121,7 @@ std::optional<Address> parse_mail_address(std::string_view text) {
   text = trim(text, " ");
   Address address;
   if (const size_t open = text.rfind('<'); open != std::string_view::npos && text.ends_with('>')) {
-    std::string_view name = trim(text.substr(0, open), " ");
-    if (name.size() >= 2 && name.starts_with('"') && name.ends_with('"')) name = name.substr(1, name.size() - 2);
-    address.name = name;
+    address.name = unquoted_name(trim(text.substr(0, open), " "));
     text = trim(text.substr(open + 1, text.size() - open - 2), " ");
   }
   if (!is_mailbox(text)) return std::nullopt;
@@ -133,14 +162,36 @@ std::string quoted_printable(std::string_view text) {
   return line == 0 ? result : result + "\r\n";
 }
 
+Result<void> add_reply_to(std::string_view address, Message& message) {
+  const std::optional<Address> parsed = parse_mail_address(address);
+  if (!parsed) return fail(ErrorCode::kInvalidArgument, fmt::format("reply_to \"{}\" is not one valid e-mail address", address));
+  message.headers.emplace_back("Reply-To", mailbox_text("Reply-To", *parsed));
+  return {};
+}
+
+Result<void> add_unsubscribe_url(std::string_view url, Message& message) {
+  std::string encoded;
+  for (const char c : trim(url, " ")) {
+    const bool is_plain = is_printable(c) && !std::string_view(" <>\"").contains(c);
+    encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
+  }
+  if (encoded.size() > kUnsubscribeUrlBytesMax)
+    return fail(ErrorCode::kInvalidArgument, fmt::format("unsubscribe_url is longer than {} bytes", kUnsubscribeUrlBytesMax));
+  if (!encoded.starts_with("https://") || encoded.starts_with("https:///") || parts_of(encoded).host.empty())
+    return fail(ErrorCode::kInvalidArgument, "invalid unsubscribe_url: it must start with https:// and include a host");
+  message.headers.emplace_back("List-Unsubscribe", "<" + encoded + ">");
+  message.headers.emplace_back("List-Unsubscribe-Post", "List-Unsubscribe=One-Click");
+  return {};
+}
+
 std::string mail_text(const Message& message, const Address& from, TimestampUs sent) {
-  const std::string sender = from.name.empty() ? from.mail : phrase(from.name) + " <" + from.mail + ">";
   std::string text;
   text += "Date: " + date_header(sent) + "\r\n";
-  text += "From: " + sender + "\r\n";
-  text += "To: " + parse_mail_address(message.to).value_or(Address{}).mail + "\r\n";
+  text += "From: " + mailbox_text("From", from) + "\r\n";
+  text += "To: " + mailbox_text("To", parse_mail_address(message.to).value_or(Address{})) + "\r\n";
   text += "Subject: " + header_text(message.subject, 9) + "\r\n";
   text += fmt::format("Message-ID: <{}@{}>\r\n", message.id, from.mail.substr(from.mail.find('@') + 1));
+  for (const auto& [name, value] : message.headers) text += fmt::format("{}: {}\r\n", name, value);
   text += "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n";
   if (message.html.empty()) return text + mail_part("plain", message.body);
   // "=_" cannot occur in quoted-printable text.
@@ -165,24 +216,15 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
   request.body = mail_text(message, *from, now);
   request.from = from->mail;
   request.to = to->mail;
-  request.needs_utf8 = !is_ascii(request.from) || !is_ascii(request.to);
+  request.needs_utf8 = !is_ascii(request.body);
   // A local relay often has no certificate, and its traffic cannot be intercepted. A password always requires TLS.
-  request.needs_tls = !url.user.empty() || !is_loopback_address(url.host);
+  request.needs_tls = !url.user.empty() || options.smtp_starttls == StartTls::kRequired ||
+                      (options.smtp_starttls == StartTls::kAuto && !is_loopback_address(url.host));
   request.user = std::move(url.user);
-  request.password = std::move(password);
-  request.ca_file = options.ca_file;
+  request.login_options = login_options_of(options.smtp_mechanism);
+  (options.smtp_mechanism == SmtpMechanism::kXoauth2 ? request.bearer_token : request.password) = std::move(password);
   request.timeout = options.timeout;
   return request;
-}
-
-SendOutcome mail_outcome(const TransferResult& result) {
-  if (result.is_accepted) return {.reason = result.reply};
-  if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
-  // A 4yz reply concerns only this message, except 421, which closes the service.
-  const bool is_about_message = result.status >= 400 && result.status < 500 && result.status != 421;
-  return {.kind = SendOutcome::Kind::kRetry,
-          .reason = is_about_message ? result.reply : result.failure + (result.reply.empty() ? "" : ": " + result.reply),
-          .is_server_unavailable = !is_about_message};
 }
 
 }  // namespace weir::alert

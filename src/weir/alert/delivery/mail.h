@@ -1,7 +1,8 @@
-// Builds an alert's e-mail (RFC 5322, MIME) and classifies the mail server's reply. Performs no I/O.
+// Builds an alert's e-mail (RFC 5322, MIME). Performs no I/O.
 //
 // Invariants:
-// - Lines have at most 78 bytes, all ASCII. Only the local part of an address may be non-ASCII, which requires SMTPUTF8.
+// - Lines have at most 78 bytes, unless an address or the unsubscribe URL is longer.
+// - Only the local part of an address may be non-ASCII, which requires SMTPUTF8.
 // - No content of a message can terminate a header or start another.
 #pragma once
 
@@ -27,11 +28,14 @@ std::optional<Address> parse_mail_address(std::string_view text);
 std::string header_text(std::string_view text, size_t used);
 std::string quoted_printable(std::string_view text);
 
+// Add the headers for the arguments reply_to and unsubscribe_url (RFC 8058) to `message`. Errors: kInvalidArgument.
+Result<void> add_reply_to(std::string_view address, Message& message);
+Result<void> add_unsubscribe_url(std::string_view url, Message& message);
+
 // `sent` is the value of the Date header.
 std::string mail_text(const Message& message, const Address& from, TimestampUs sent);
 
 // Errors: kInvalidArgument for an invalid message; kInvalidConfig for invalid options.
 Result<TransferRequest> mail_request(const Message& message, const SenderOptions& options, std::string password, TimestampUs now);
-SendOutcome mail_outcome(const TransferResult& result);
 
 }  // namespace weir::alert

@@ -101,19 +101,6 @@ TEST(Mail, where_tls_is_needed) {
   EXPECT_EQ(mail_request(kMail, options, "", 0).error().code(), ErrorCode::kInvalidConfig);
 }
 
-// Property: a permanent rejection of the message is final, whereas a rejection of the session is retried. Fails if a wrong
-// password discards a day's mail, or if a missing mailbox is retried for a day.
-TEST(Mail, classifies_responses) {
-  EXPECT_EQ(mail_outcome({.is_accepted = true, .status = 250, .failure = "timeout"}).kind, Kind::kSent);
-  EXPECT_EQ(mail_outcome({.status = 550, .reply = "550 no such user", .failure = "x", .is_rejected = true}).reason,
-            "550 no such user");
-  const SendOutcome busy = mail_outcome({.status = 451, .reply = "451 later", .failure = "RCPT failed"});
-  EXPECT_TRUE(busy.kind == Kind::kRetry && !busy.is_server_unavailable);
-  const SendOutcome login = mail_outcome({.status = 535, .reply = "535 wrong", .failure = "Login denied"});
-  EXPECT_TRUE(login.kind == Kind::kRetry && login.is_server_unavailable);
-  EXPECT_EQ(login.reason, "Login denied: 535 wrong");
-}
-
 // Property: the response status decides the outcome. Fails if a 2xx with a truncated body is sent again, or a 400 is retried.
 TEST(Webhook, classifies_responses) {
   EXPECT_EQ(webhook_outcome({.status = 204}).kind, Kind::kSent);
@@ -123,7 +110,7 @@ TEST(Webhook, classifies_responses) {
   for (const int status : {408, 429, 500, 503}) EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kRetry) << status;
   EXPECT_EQ(webhook_outcome({.status = 302, .failure = "too many", .is_rejected = true}).kind, Kind::kRejected);
   const SendOutcome away = webhook_outcome({.failure = "connection refused"});
-  EXPECT_TRUE(away.kind == Kind::kRetry && away.is_server_unavailable && !away.retry_after);
+  EXPECT_TRUE(away.kind == Kind::kRetry && away.scope == FailureScope::kServer && !away.retry_after);
   EXPECT_EQ(webhook_outcome({.status = 429, .retry_after_s = 7}).retry_after, Duration(7s));
 }
 

@@ -48,7 +48,8 @@ bool shows(std::string_view text, std::initializer_list<const char*> names) {
 }
 
 bool is_address_argument(const Notification::Argument& argument) {
-  return argument.name == "to" || argument.name == "url" || argument.name.starts_with(kHeaderPrefix);
+  return argument.name == "to" || argument.name == "url" || argument.name == "reply_to" || argument.name == "unsubscribe_url" ||
+         argument.name.starts_with(kHeaderPrefix);
 }
 
 bool can_fill_address(const Notification& notification, const Row& row) {
@@ -83,6 +84,12 @@ std::string message_id(const Firing& firing, size_t notification, size_t recipie
   if (notification > 0) id += fmt::format("-{}", notification + 1);
   if (recipient > 0) id += fmt::format(".{}", recipient + 1);
   return id;
+}
+
+// Firing IDs are equal in all clusters that run the same alert on the same records.
+void add_message_tag(const Definition& definition, Message& message) {
+  if (definition.message_tag == 0) return;
+  message.id.insert(message.id.size() - receiver_of(message).size(), fmt::format("_{:x}", definition.message_tag));
 }
 
 // A truncated address, URL or header would mean something else, so the message fails.
@@ -120,19 +127,35 @@ Message mail_content(const Notification& notification, const Firing& firing, con
   std::optional<std::string_view> body =
       is_summary ? std::nullopt : argument_of(notification, is_resolved ? "resolved_body" : "body");
   if (!body && (is_summary || is_resolved || firing.count > 1)) body = "{{alert.text}}\n";
-  mail.body = body ? filled(*body, EscapeMode::kText, "\n\n{{alert.text}}\n") : row_as_lines(firing.row);
+  mail.body = body ? filled(*body, EscapeMode::kMailText, "\n\n{{alert.text}}\n") : row_as_lines(firing.row);
   const std::optional<std::string_view> html = argument_of(notification, is_resolved ? "resolved_html" : "html");
-  if (html && !is_summary) mail.html = filled(*html, EscapeMode::kMarkup, "\n<pre>{{alert.text}}</pre>\n");
+  if (html && !is_summary) mail.html = filled(*html, EscapeMode::kMailHtml, "\n<pre>{{alert.text}}</pre>\n");
   return mail;
+}
+
+// Omits a header that needs a column which `row` lacks.
+Result<void> add_mail_headers(const Notification& notification, const Row& row, Message& mail) {
+  if (const auto text = argument_of(notification, "reply_to"); text && can_fill(*text, row)) {
+    const std::string address = fill(*text, row, EscapeMode::kLine);
+    if (address.size() > kLineBytesMax)
+      return fail(ErrorCode::kInvalidArgument, fmt::format("reply_to is longer than {} bytes", kLineBytesMax));
+    if (!address.empty()) WEIR_CHECK(add_reply_to(address, mail));
+  }
+  const std::optional<std::string_view> url = argument_of(notification, "unsubscribe_url");
+  if (!url || !can_fill(*url, row)) return {};
+  return add_unsubscribe_url(fill(*url, row, EscapeMode::kMailText), mail);
 }
 
 void add_emails(const Notification& notification, size_t number, const Firing& firing, const TemplateValues& values,
                 std::vector<Draft>& drafts) {
-  const Message mail = mail_content(notification, firing, values);
+  Message mail = mail_content(notification, firing, values);
+  const Result<void> added =
+      add_mail_headers(notification, firing.kind == Firing::Kind::kSummary ? values.builtins : values.all, mail);
   const std::vector<std::string_view> recipients = split_recipients(argument_of(notification, "to").value_or(""));
   for (size_t i = 0; i < recipients.size(); ++i) {
     if (firing.kind == Firing::Kind::kSummary && !can_fill(recipients[i], values.builtins)) continue;
     Draft& draft = drafts.emplace_back(Draft{.message = mail});
+    if (!added) draft.failure = added.error().message();
     draft.message.id = message_id(firing, number, i);
     draft.message.to = fill(recipients[i], values.all, EscapeMode::kLine);
     limit_line(draft.message.to, "the address", draft);
@@ -236,29 +259,44 @@ std::unexpected<Error> invalid_argument(std::string message) {
   return fail(SqlState::kInvalidParameterValue, std::move(message));
 }
 
+// A value may be part of an address or a whole one.
+bool can_be_address(std::string_view text, const Definition& definition) {
+  Row row = sample_values(definition, "a").all;
+  const auto is_address = [&] { return parse_mail_address(fill(text, row, EscapeMode::kLine)).has_value(); };
+  for (size_t i = 0; i < definition.plan->schema->fields.size(); ++i) {
+    row[i].second.datum = std::string("a@a");
+    if (is_address()) return true;
+    row[i].second.datum = std::string("a");
+  }
+  return is_address();
+}
+
+Result<void> check_mail_headers(const Notification& notification, const Definition& definition) {
+  if (const auto text = argument_of(notification, "reply_to"); text && !can_be_address(*text, definition))
+    return invalid_argument(fmt::format("reply_to \"{}\" is not one valid e-mail address", *text));
+  const std::optional<std::string_view> url = argument_of(notification, "unsubscribe_url");
+  if (!url) return {};
+  const std::string sample =
+      (url->starts_with("{{") ? "https://" : "") + fill(*url, sample_values(definition, "1").all, EscapeMode::kText);
+  if (sample.find_first_of(" \t\r\n<>\"") != std::string::npos)
+    return invalid_argument("invalid unsubscribe_url: spaces, quotes and angle brackets must be percent-encoded");
+  Message mail;
+  if (const Result<void> added = add_unsubscribe_url(sample, mail); !added) return invalid_argument(added.error().message());
+  return {};
+}
+
 Result<void> check_email(const Notification& notification, const Definition& definition) {
   const std::vector<std::string_view> recipients = split_recipients(argument_of(notification, "to").value_or(""));
   if (recipients.size() > kRecipientsMax)
     return invalid_argument(fmt::format("an e-mail can have at most {} recipients", kRecipientsMax));
   for (const std::string_view recipient : recipients) {
-    const auto is_address = [&](const Row& row) {
-      return parse_mail_address(fill(recipient, row, EscapeMode::kLine)).has_value();
-    };
-    // A value may be part of an address or a whole one.
-    Row row = sample_values(definition, "a").all;
-    bool is_possible = is_address(row);
-    for (size_t i = 0; i < definition.plan->schema->fields.size() && !is_possible; ++i) {
-      row[i].second.datum = std::string("a@a");
-      is_possible = is_address(row);
-      row[i].second.datum = std::string("a");
-    }
-    if (!is_possible) {
+    if (!can_be_address(recipient, definition)) {
       return invalid_argument(
           fmt::format("\"{}\" is not a valid e-mail address; use a list such as to => 'ops@shop.example, Ann <ann@shop.example>'",
                       recipient));
     }
   }
-  return {};
+  return check_mail_headers(notification, definition);
 }
 
 // One JSON value, or one on each line.
@@ -339,6 +377,7 @@ std::vector<Draft> messages_of(const Definition& definition, const Firing& firin
       drafts.push_back(webhook_draft(notification, i, firing, values, is_plain));
     }
   }
+  for (Draft& draft : drafts) add_message_tag(definition, draft.message);
   return drafts;
 }
 
@@ -362,6 +401,7 @@ std::vector<Message> webhooks_of(const Definition& definition, const Firing& fir
     if (notification.kind == Notification::Kind::kEmail || !can_fill_address(notification, firing.row)) continue;
     messages.push_back(webhook_head(notification, firing.row).message);
     messages.back().id = message_id(firing, i, 0);
+    add_message_tag(definition, messages.back());
   }
   return messages;
 }
@@ -371,6 +411,18 @@ Result<void> check_notifications(const Definition& definition) {
     WEIR_CHECK(notification.kind == Notification::Kind::kEmail ? check_email(notification, definition)
                                                                : check_webhook(notification, definition));
     WEIR_CHECK(check_policy(notification, definition));
+  }
+  return {};
+}
+
+Result<void> check_console_url(const Definition& definition, std::string_view console_url) {
+  for (const Notification& notification : definition.notifications) {
+    for (const Notification::Argument& argument : notification.arguments) {
+      if (console_url.empty() && shows(argument.text, {"url"}) && !definition.plan->schema->find("alert.url"))
+        return invalid_argument(
+            "{{alert.url}} requires the address of the web console; set weir.http.public.url, or a host and port in "
+            "weir.http.listener");
+    }
   }
   return {};
 }

@@ -34,6 +34,8 @@ bool is_address_column(const Definition& definition, std::string_view column);
 // policy. Call it only for CREATE ALERT, because a stored alert must load even if it fails this check. Errors:
 // SqlState::kInvalidParameterValue.
 Result<void> check_notifications(const Definition& definition);
+// Rejects {{alert.url}} if `console_url` is empty. Errors: SqlState::kInvalidParameterValue.
+Result<void> check_console_url(const Definition& definition, std::string_view console_url);
 
 bool is_content_type(std::string_view header_name);
 

@@ -11,10 +11,18 @@
 namespace weir::alert {
 namespace {
 
-constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
 constexpr std::string_view kNotRepeated = "not sent again, because it may already have reached ";
 
 constexpr int64_t kOutboxHoldMaxUs = 60'000'000;
+
+bool is_past_retry_time(const Firing& firing, const SendOutcome& outcome, TimestampUs now) {
+  return std::chrono::microseconds(now - firing.updated_at) > outcome.retry_time;
+}
+
+std::string expiry_reason(const SendOutcome& outcome) {
+  const auto days = outcome.retry_time.count();
+  return "delivery failed for " + (days == 1 ? "24 hours" : std::to_string(days) + " days") + ": " + outcome.reason;
+}
 
 std::string sequence_name(const FiringRecord& record, size_t number) {
   return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
@@ -191,16 +199,16 @@ bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
   return !delivery.is_complete;
 }
 
-bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
+bool Outbox::is_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) const {
   const auto record = firings_.find_open(ref.firing, false);
-  return !record || now - record->firing.updated_at > kRetryTimeMaxUs;
+  return !record || is_past_retry_time(record->firing, outcome, now);
 }
 
 bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
   FiringRecord record = open_record(ref);
   Firing& firing = record.firing;
   Delivery& delivery = record.deliveries[ref.message];
-  firing.attempts = std::max(firing.attempts, ++delivery.attempts);
+  if (!outcome.is_postponed) firing.attempts = std::max(firing.attempts, ++delivery.attempts);
   delivery.is_sending = false;
   delivery.error = outcome.reason;
   if (outcome.kind == SendOutcome::Kind::kSent) {
@@ -209,8 +217,8 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
     complete_message(record, ref.message, outcome.reason, now);
   } else if (outcome.is_in_doubt && firing.messages[ref.message].skips_on_doubt) {
     skip_message(record, ref.message, now);
-  } else if (now - firing.updated_at > kRetryTimeMaxUs) {
-    complete_message(record, ref.message, std::string(kGivenUp) + outcome.reason, now);
+  } else if (is_past_retry_time(firing, outcome, now)) {
+    complete_message(record, ref.message, expiry_reason(outcome), now);
   } else if (firing.state == Firing::State::kPending) {
     firing.last_error = outcome.reason;
   }
@@ -218,10 +226,10 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   return delivery.is_complete;
 }
 
-void Outbox::fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now) {
+void Outbox::fail_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
   if (!is_wanted(ref)) return;
   FiringRecord record = open_record(ref);
-  complete_message(record, ref.message, std::string(kGivenUp) + reason, now);
+  complete_message(record, ref.message, expiry_reason(outcome), now);
   store(record, ref.message);
 }
 

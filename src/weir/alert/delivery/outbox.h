@@ -32,9 +32,6 @@ bool is_wholly_withdrawn(const FiringRecord& record);
 
 class Outbox {
  public:
-  // A message that cannot be sent for this long fails permanently.
-  static constexpr int64_t kRetryTimeMaxUs = int64_t{24} * 3600 * 1'000'000;
-
   // Both arguments must outlive this object.
   Outbox(const Definition& definition, FiringStore& firings) : definition_(definition), firings_(firings) {}
 
@@ -74,12 +71,12 @@ class Outbox {
   // with an unknown outcome. Returns true if the message must be sent.
   bool resolve_doubt(const MessageRef& ref, TimestampUs now);
 
-  // Whether the message has been pending for longer than kRetryTimeMaxUs.
-  bool is_expired(const MessageRef& ref, TimestampUs now) const;
+  // Whether the message has been pending for longer than the retry time of `outcome`.
+  bool is_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) const;
   // Returns true if the message was sent or failed permanently, and false if it must be retried. `now` is the wall clock time.
   bool record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
-  // Fails an expired message without another attempt. `reason` is why its server is unavailable.
-  void fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now);
+  // Fails an expired message without another attempt. `outcome` tells why its server is unavailable.
+  void fail_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
   // Whether the outbox has changed since it was last stored.
   bool has_changed() const { return has_changed_; }
   void mark_stored() { has_changed_ = false; }

@@ -118,6 +118,7 @@ Row builtin_values(const Definition& definition, const Firing& firing, const Rep
                            : firing.kind == Firing::Kind::kSummary ? "suppressed"
                                                                    : "firing");
   add_text("alert.id", fmt::format("{:016x}", origin.id));
+  add_text("alert.url", fmt::format("{}/alerts/{:016x}", definition.console_url, origin.id));
   add_text("alert.dedup_key",
            (is_test ? "test-" : "") + (report.dedup_key.empty() ? dedup_key_of(definition, firing.row) : report.dedup_key));
   values.push_back({"alert.rows", {{kJsonb}, report_rows(rows)}});

@@ -6,6 +6,8 @@
 
 #include "weir/alert/delivery/libcurl.h"
 #include "weir/alert/delivery/mail.h"
+#include "weir/alert/delivery/mail_backoff.h"
+#include "weir/alert/delivery/mail_outcome.h"
 #include "weir/alert/delivery/transfer.h"
 #include "weir/alert/delivery/webhook.h"
 #include "weir/http/outbound_dialer.h"
@@ -18,20 +20,35 @@ namespace {
 
 using runtime::Task;
 
-constexpr uint64_t kPasswordBytesMax = 4096;
+constexpr uint64_t kPasswordBytesMax = 16 << 10;  // an access token can have several KiB
+constexpr uint64_t kCaFileBytesMax = 2 << 20;
+constexpr size_t kMailsPerConnectionMax = 100;
+constexpr Duration kConnectionIdleTimeMax = 5s;
 // The interval between polls of an idle transfer.
 constexpr Duration kPollIntervalMin = 1ms;
 constexpr Duration kPollIntervalMax = 32ms;
 
 SendOutcome stopped() {
-  return {.kind = SendOutcome::Kind::kRetry, .reason = "the process is shutting down", .is_server_unavailable = true};
+  return {.kind = SendOutcome::Kind::kRetry, .reason = "the process is shutting down", .scope = FailureScope::kServer};
 }
 
 SendOutcome outcome_of(const Error& error) {
   const bool is_message = error.code() == ErrorCode::kInvalidArgument;
   return {.kind = is_message ? SendOutcome::Kind::kRejected : SendOutcome::Kind::kRetry,
           .reason = error.message(),
-          .is_server_unavailable = !is_message};
+          .scope = is_message ? FailureScope::kMessage : FailureScope::kServer};
+}
+
+struct MailConnection {
+  std::unique_ptr<TransferSession> session = std::make_unique<TransferSession>();
+  size_t mails = 0;
+  MonoTime close_at;
+};
+
+// A server may close a connection at any time, or limit its number of messages. Before DATA, nothing can have arrived.
+bool may_be_caused_by_reuse(const TransferResult& result) {
+  return result.stage == MailStage::kSender ||
+         (result.stage == MailStage::kRecipient && mail_outcome(result).scope != FailureScope::kMessage);
 }
 
 class TransferCanceller final : public runtime::StopCallback {
@@ -60,13 +77,18 @@ struct Sender::State {
   Task<SendOutcome> send_mail(Message message, Attempt* attempt);
   Task<SendOutcome> call_webhook(Message message, Attempt* attempt);
   Task<Result<std::string>> password();
+  Task<Result<std::string>> ca_certificates();
+  Task<Result<TransferRequest>> prepare_mail(Message message);
+  Task<std::optional<TransferResult>> submit_mail(TransferRequest request, Attempt* attempt);
   Task<Transfer::Progress> advance(Transfer* running, TransferRequest::Kind kind);
-  Task<std::optional<TransferResult>> transfer(TransferRequest request, Attempt* attempt);
+  Task<std::optional<TransferResult>> transfer(TransferRequest request, TransferSession* session, Attempt* attempt);
 
   runtime::Environment& env;
   SenderOptions options;
   http::OutboundDialer dialer{env, options.outbound};
   runtime::Semaphore mail_permits{kMailsMax};
+  MailBackoff mail_backoff;
+  std::vector<MailConnection> idle_connections;  // oldest first
   // Null in a simulation.
   std::unique_ptr<runtime::WorkerPool> mail_threads = runtime::make_worker_pool(env, {.threads = kMailsMax});
 };
@@ -81,6 +103,18 @@ Task<Result<std::string>> Sender::State::password() {
   co_return password;
 }
 
+Task<Result<std::string>> Sender::State::ca_certificates() {
+  if (options.ca_file.empty()) co_return std::string();
+  const Result<Bytes> own = co_await read_file(env.disk, options.ca_file, kCaFileBytesMax);
+  if (!own) co_return fail(ErrorCode::kInvalidConfig, "cannot read weir.alerts.truststore.location: " + own.error().message());
+  std::string certificates(as_text(*own));
+  if (const char* const path = system_ca_file()) {
+    const Result<Bytes> system = co_await read_file(env.disk, path, kCaFileBytesMax);
+    if (system) certificates.append("\n").append(as_text(*system));
+  }
+  co_return certificates;
+}
+
 // libcurl blocks until the server has responded to the end of an e-mail. On the offload pool, that would delay fsync and
 // webhooks.
 Task<Transfer::Progress> Sender::State::advance(Transfer* running, TransferRequest::Kind kind) {
@@ -93,9 +127,9 @@ Task<Transfer::Progress> Sender::State::advance(Transfer* running, TransferReque
 }
 
 // Returns nullopt if the attempt was interrupted.
-Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest request, Attempt* attempt) {
+Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest request, TransferSession* session, Attempt* attempt) {
   const TransferRequest::Kind kind = request.kind;
-  auto owned = std::make_unique<Transfer>(std::move(request), options.outbound);
+  auto owned = std::make_unique<Transfer>(std::move(request), options.outbound, *session);
   Transfer* const running = owned.get();
   TransferCanceller canceller(*running, attempt->stop);
   const SendGuard& guard = attempt->guard;
@@ -112,23 +146,63 @@ Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest requ
   }
 }
 
+Task<Result<TransferRequest>> Sender::State::prepare_mail(Message message) {
+  Result<std::string> secret = co_await password();
+  if (!secret) co_return fail(secret.error());
+  Result<std::string> certificates = co_await ca_certificates();
+  if (!certificates) co_return fail(certificates.error());
+  Result<TransferRequest> request = mail_request(message, options, std::move(*secret), env.clock.wall_ms() * 1000);
+  if (request) request->ca_certificates = std::move(*certificates);
+  co_return request;
+}
+
+// Like transfer(), on an idle connection if there is one.
+Task<std::optional<TransferResult>> Sender::State::submit_mail(TransferRequest request, Attempt* attempt) {
+  MailConnection connection;
+  if (!idle_connections.empty()) {
+    // Only the greeting of a new connection tells whether the server supports SMTPUTF8.
+    if (!request.needs_utf8) connection = std::move(idle_connections.back());
+    idle_connections.pop_back();
+  }
+  std::optional<TransferResult> result = co_await transfer(request, connection.session.get(), attempt);
+  if (result && connection.mails > 0 && !attempt->may_have_arrived && may_be_caused_by_reuse(*result)) {
+    connection = {};
+    result = co_await transfer(std::move(request), connection.session.get(), attempt);
+  }
+  if (result && result->is_accepted && attempt->guard.job != nullptr && ++connection.mails < kMailsPerConnectionMax) {
+    connection.close_at = env.executor.now() + kConnectionIdleTimeMax;
+    idle_connections.push_back(std::move(connection));
+  }
+  co_return result;
+}
+
 Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
   if (options.smtp_url.empty()) co_return SendOutcome{};
   const runtime::StopToken stop = attempt->guard.job != nullptr ? attempt->guard.drain : attempt->stop;
   const Result<void> permitted = co_await mail_permits.acquire(env.executor, 1, Deadline::never(), stop);
   if (!permitted) co_return stopped();
   const runtime::HeldPermit held(mail_permits);
-  Result<std::string> secret = co_await password();
-  if (!secret) co_return outcome_of(secret.error());
-  const Result<TransferRequest> request = mail_request(message, options, std::move(*secret), env.clock.wall_ms() * 1000);
-  if (!request) co_return outcome_of(request.error());
-  const std::optional<TransferResult> result = co_await transfer(*request, attempt);
-  co_return result ? mail_outcome(*result) : stopped();
+  Result<TransferRequest> request = co_await prepare_mail(std::move(message));
+  if (!request) {
+    SendOutcome outcome = outcome_of(request.error());
+    outcome.retry_time = mail_backoff.retry_time(env.executor.now());
+    co_return outcome;
+  }
+  using enum MailBackoff::Admission;
+  const MailBackoff::Admission admission = attempt->guard.job == nullptr ? kNormal : mail_backoff.admit(env.executor.now());
+  if (admission == kPostponed) co_return mail_backoff.postponed_outcome(env.executor.now());
+  const std::optional<TransferResult> result = co_await submit_mail(std::move(*request), attempt);
+  if (result) co_return mail_backoff.finish(admission, mail_outcome(*result), env.executor.now(), env.random.word());
+  mail_backoff.abandon(admission);
+  co_return stopped();
 }
 
 Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt) {
   Result<TransferRequest> request = webhook_request(message, options);
   if (request && !options.calls_webhooks) co_return SendOutcome{};
+  Result<std::string> certificates = co_await ca_certificates();
+  if (!certificates) co_return outcome_of(certificates.error());
+  if (request) request->ca_certificates = std::move(*certificates);
   for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
     const UrlParts url = parts_of(request->url);
     const std::optional<runtime::Endpoint> receiver = runtime::Endpoint::parse(url.host + ":" + url.port);
@@ -138,7 +212,8 @@ Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt)
       if (!allowed) co_return outcome_of(allowed.error());
       request->proxy = &options.proxy;
     }
-    const std::optional<TransferResult> result = co_await transfer(*request, attempt);
+    TransferSession session;
+    const std::optional<TransferResult> result = co_await transfer(*request, &session, attempt);
     if (!result) co_return stopped();
     if (request->proxy != nullptr && result->status == http::kProxyAuthenticationRequired)
       co_return outcome_of(Error(ErrorCode::kUnavailable, http::proxy_rejection(result->status)));
@@ -166,6 +241,12 @@ Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop, SendGua
   outcome.is_in_doubt = outcome.kind == SendOutcome::Kind::kRetry && attempt.may_have_arrived;
   outcome.elapsed = state_->env.executor.now() - began;
   co_return outcome;
+}
+
+MonoTime Sender::close_idle_connections(MonoTime now) {
+  std::vector<MailConnection>& idle = state_->idle_connections;
+  std::erase_if(idle, [&](const MailConnection& connection) { return connection.close_at <= now; });
+  return idle.empty() ? kFarFuture : idle.front().close_at;
 }
 
 }  // namespace weir::alert

@@ -6,6 +6,7 @@
 //
 // Invariants:
 // - At most kMailsMax e-mails are in flight, all to one server. Webhooks never wait for them or for each other.
+// - The e-mails of jobs share their connections and their backoff. A test message always opens a connection of its own.
 // - Without an SMTP server nothing is mailed: the message counts as sent and appears only in the inbox.
 // - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, including after
 //   redirects. With a proxy, the receiver's addresses are checked before each transfer instead.
@@ -16,6 +17,7 @@
 #include <optional>
 #include <string>
 
+#include "weir/alert/delivery/send_outcome.h"
 #include "weir/alert/firing/firing.h"
 #include "weir/http/outbound.h"
 #include "weir/http/outbound_proxy.h"
@@ -28,25 +30,21 @@ class Job;
 
 namespace weir::alert {
 
-struct SenderOptions {
-  std::string smtp_url;            // weir.smtp.url: smtp://user@host:587, smtps://host; empty for the inbox only
-  std::string smtp_from;           // weir.smtp.from
-  std::string smtp_password_file;  // weir.smtp.password.file
-  std::string ca_file;             // a PEM file of CA certificates, used instead of the system's
-  http::OutboundRules outbound;    // weir.outbound.allow
-  http::OutboundProxy proxy = {};  // weir.outbound.proxy.*; not used for e-mail
-  Duration timeout = 30s;          // the timeout of one attempt
-  bool calls_webhooks = true;      // if false, a valid request counts as delivered
-};
+enum class StartTls : uint8_t { kAuto, kRequired, kDisabled };
+enum class SmtpMechanism : uint8_t { kAuto, kPlain, kLogin, kXoauth2 };
 
-struct SendOutcome {
-  enum class Kind : uint8_t { kSent, kRetry, kRejected };
-  Kind kind = Kind::kSent;
-  std::string reason;  // the server's reply or the network error
-  Duration elapsed{0};
-  std::optional<Duration> retry_after;  // a webhook's Retry-After
-  bool is_server_unavailable = false;   // set with kRetry if other messages to this server would fail too
-  bool is_in_doubt = false;             // set with kRetry if the message was transmitted, but no response arrived
+struct SenderOptions {
+  std::string smtp_url;                      // weir.smtp.url: smtp://user@host:587, smtps://host; empty for the inbox only
+  std::string smtp_from;                     // weir.smtp.from
+  std::string smtp_password_file;            // weir.smtp.password.file
+  std::string ca_file;                       // weir.alerts.truststore.location: CAs that are trusted besides the system's
+  http::OutboundRules outbound;              // weir.outbound.allow
+  http::OutboundProxy proxy = {};            // weir.outbound.proxy.*; not used for e-mail
+  Duration timeout = 30s;                    // the timeout of one attempt
+  bool calls_webhooks = true;                // if false, a valid request counts as delivered
+  StartTls smtp_starttls = StartTls::kAuto;  // weir.smtp.starttls
+  SmtpMechanism smtp_mechanism = SmtpMechanism::kAuto;  // weir.smtp.auth.mechanism
+  std::string console_url = {};                         // for {{alert.url}}, without a final slash; empty if unknown
 };
 
 // Ties an attempt to the job whose message it sends.
@@ -64,6 +62,8 @@ class Sender {
 
   // Makes one attempt. After `stop` it returns promptly with kRetry.
   runtime::Task<SendOutcome> send(Message message, runtime::StopToken stop = {}, SendGuard guard = {});
+  // Closes the connections to the mail server that are idle for too long at `now`. Returns when to call it again.
+  MonoTime close_idle_connections(MonoTime now);
 
  private:
   struct State;

@@ -1,5 +1,6 @@
 #include "weir/alert/delivery/template.h"
 
+#include "weir/alert/delivery/link_scanner.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
 
@@ -51,9 +52,11 @@ std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, si
   const bool is_long = text.size() > bytes_max;
   if (is_long) text = std::string(truncate_text(text, bytes_max)) + "…";
   switch (mode) {
+    case EscapeMode::kMailText:
     case EscapeMode::kText: return text;
     case EscapeMode::kLine: return one_line(std::move(text));
     case EscapeMode::kUrl: return codec::percent_encoded(text);
+    case EscapeMode::kMailHtml:
     case EscapeMode::kMarkup: return markup_escaped(text);
     case EscapeMode::kJson: break;
   }
@@ -81,13 +84,21 @@ std::optional<std::string> fill_within(std::string_view text, const Row& row, Es
                                        size_t bytes_max) {
   std::string result;
   bool is_quoted = false;
+  const bool has_links = mode == EscapeMode::kMailText || mode == EscapeMode::kMailHtml;
+  LinkScanner links(mode == EscapeMode::kMailHtml);
   const auto add_plain = [&](std::string_view plain) {
+    if (has_links) links.add_literal(plain);
     if (mode == EscapeMode::kJson) is_quoted = is_quoted_after(plain, is_quoted);
     result += mode == EscapeMode::kLine || mode == EscapeMode::kUrl ? one_line(std::string(plain)) : std::string(plain);
   };
   while (const std::optional<Placeholder> next = first_placeholder(text, row)) {
     add_plain(text.substr(0, next->value == nullptr ? next->end : next->begin));
-    if (next->value != nullptr) result += render_value(*next->value, mode, is_quoted, value_bytes_max);
+    if (next->value != nullptr) {
+      const std::string value =
+          render_value(*next->value, links.is_after_host() ? EscapeMode::kUrl : mode, is_quoted, value_bytes_max);
+      if (has_links) links.add_value(value);
+      result += value;
+    }
     if (result.size() > bytes_max) return std::nullopt;
     text.remove_prefix(next->end);
   }

@@ -19,11 +19,13 @@ inline constexpr size_t kBodyBytesMax = 256 << 10;  // a longer body is shortene
 
 // Selects how values are escaped when a template is filled.
 enum class EscapeMode : uint8_t {
-  kText,    // no escaping
-  kLine,    // control characters become spaces
-  kUrl,     // values are percent-encoded
-  kJson,    // values are escaped inside quotes and written as JSON elsewhere: {"id": {{id}}, "text": "for {{name}}"}
-  kMarkup,  // XML and HTML: values are escaped
+  kText,      // no escaping
+  kLine,      // control characters become spaces
+  kUrl,       // values are percent-encoded
+  kJson,      // values are escaped inside quotes and written as JSON elsewhere: {"id": {{id}}, "text": "for {{name}}"}
+  kMarkup,    // XML and HTML: values are escaped
+  kMailText,  // like kText, but values in the path, query or fragment of a link are percent-encoded
+  kMailHtml,  // like kMarkup, with the same exception
 };
 
 // If the result would exceed `bytes_max`, the longest values are truncated and end in "…". The template's own text is never

@@ -18,19 +18,7 @@
 namespace weir::alert {
 namespace {
 
-// The packages bundle Debian's libcurl, which knows only the first of these. Returns null if none exists.
-const char* system_ca_file() {
-  for (const char* const path :
-       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/ca-bundle.pem"}) {
-    if (::access(path, R_OK) == 0) return path;
-  }
-  return nullptr;
-}
-
 constexpr size_t kReplyBytesMax = 300;
-// The number of progress callbacks allowed after a mail was accepted. libcurl waits for the reply to QUIT, and calls the callback
-// once per second meanwhile.
-constexpr int kQuitCallsMax = 4;
 
 template <auto Free>
 struct Freed {
@@ -59,8 +47,35 @@ long milliseconds(Duration duration) { return std::chrono::duration_cast<std::ch
 
 }  // namespace
 
+// The packages bundle Debian's libcurl, which knows only the first of these.
+const char* system_ca_file() {
+  for (const char* const path :
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", "/etc/ssl/ca-bundle.pem"}) {
+    if (::access(path, R_OK) == 0) return path;
+  }
+  return nullptr;
+}
+
+struct TransferSession::State {
+  void shut_down(int direction) const {
+    for (const curl_socket_t socket : sockets) ::shutdown(socket, direction);
+  }
+  static int close_socket(void* self, curl_socket_t socket) {
+    std::erase(static_cast<State*>(self)->sockets, socket);
+    return ::close(socket);
+  }
+
+  std::vector<curl_socket_t> sockets;                            // those that are open
+  std::unique_ptr<CURLM, Freed<&Libcurl::multi_cleanup>> multi;  // owns the connection
+};
+
+TransferSession::TransferSession() : state_(std::make_unique<State>()) {}
+// libcurl sends QUIT, and would wait for the reply.
+TransferSession::~TransferSession() { state_->shut_down(SHUT_RD); }
+
 struct Transfer::State {
-  State(TransferRequest given, const http::OutboundRules& rules) : request(std::move(given)), rules(rules) {}
+  State(TransferRequest given, const http::OutboundRules& rules, TransferSession::State& session)
+      : request(std::move(given)), rules(rules), session(session) {}
 
   void set_up();
   void set_up_mail();
@@ -78,11 +93,12 @@ struct Transfer::State {
     list.reset(longer);
   }
   void end(CURLcode code);
-  bool is_rejected(CURLcode code) const;
+  void on_mail_command(std::string_view line);
+  bool on_mail_reply(std::string_view line);
   bool may_use_utf8(std::string_view line);
 
   static curl_socket_t open_socket(void* self, curlsocktype, curl_sockaddr* address);
-  static int close_socket(void* self, curl_socket_t socket);
+  static int on_trace(CURL*, curl_infotype type, char* text, size_t size, void* self);
   static size_t on_header(char* text, size_t, size_t size, void* self);
   static size_t on_body(char* text, size_t, size_t size, void* self);
   static size_t on_read(char* into, size_t, size_t size, void* self);
@@ -90,31 +106,32 @@ struct Transfer::State {
 
   TransferRequest request;
   const http::OutboundRules& rules;
+  TransferSession::State& session;
   TransferResult result;
   std::string denial_reason;  // for the last address that was tried
   size_t sent = 0;            // the bytes of the e-mail sent so far
   size_t response_bytes = 0;
-  int calls_after_end = 0;
-  bool is_decided = false;  // the server has replied to the complete e-mail
+  bool is_done = false;
+  bool is_quitting = false;
+  bool is_within_reply = false;  // more lines of an SMTP reply follow
+  bool is_decided = false;       // the server has replied to the complete e-mail
   bool has_progressed = false;
   int greetings = 0;  // responses to EHLO so far
   bool offers_utf8 = false;
   bool lacks_utf8 = false;
   std::atomic<bool> is_cancelled = false;
-  std::vector<curl_socket_t> sockets;  // those that are open
   char error[CURL_ERROR_SIZE] = "";
   std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> headers;
   std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> proxy_headers;
   std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> recipients;
   // The easy handle is removed from the multi handle before either is destroyed.
   std::unique_ptr<CURL, Freed<&Libcurl::easy_cleanup>> easy;
-  std::unique_ptr<CURLM, Freed<&Libcurl::multi_cleanup>> multi;
 };
 
 void Transfer::State::set_up() {
   easy.reset(libcurl().easy_init());
-  multi.reset(libcurl().multi_init());
-  WEIR_ASSERT(easy != nullptr && multi != nullptr);
+  if (session.multi == nullptr) session.multi.reset(libcurl().multi_init());
+  WEIR_ASSERT(easy != nullptr && session.multi != nullptr);
   set(CURLOPT_URL, request.url.c_str());
   set(CURLOPT_ERRORBUFFER, error);
   set(CURLOPT_NOSIGNAL, 1L);
@@ -122,14 +139,17 @@ void Transfer::State::set_up() {
   set(CURLOPT_PROXY, "");       // ignore proxy environment variables
   set(CURLOPT_TIMEOUT_MS, milliseconds(request.timeout));
   set(CURLOPT_CONNECTTIMEOUT_MS, milliseconds(std::min(request.timeout, kConnectTimeMax)));
-  set(CURLOPT_FORBID_REUSE, 1L);
   set(CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  const char* const ca_file = request.ca_file.empty() ? system_ca_file() : request.ca_file.c_str();
-  if (ca_file != nullptr) set(CURLOPT_CAINFO, ca_file);
+  if (!request.ca_certificates.empty()) {
+    curl_blob certificates{request.ca_certificates.data(), request.ca_certificates.size(), CURL_BLOB_COPY};
+    set(CURLOPT_CAINFO_BLOB, &certificates);
+  } else if (const char* const ca_file = system_ca_file()) {
+    set(CURLOPT_CAINFO, ca_file);
+  }
   set(CURLOPT_OPENSOCKETFUNCTION, &State::open_socket);
   set(CURLOPT_OPENSOCKETDATA, this);
-  set(CURLOPT_CLOSESOCKETFUNCTION, &State::close_socket);
-  set(CURLOPT_CLOSESOCKETDATA, this);
+  set(CURLOPT_CLOSESOCKETFUNCTION, &TransferSession::State::close_socket);
+  set(CURLOPT_CLOSESOCKETDATA, &session);
   set(CURLOPT_HEADERFUNCTION, &State::on_header);
   set(CURLOPT_HEADERDATA, this);
   set(CURLOPT_WRITEFUNCTION, &State::on_body);
@@ -146,12 +166,18 @@ void Transfer::State::set_up() {
   } else {
     set_up_post();
   }
-  libcurl().multi_add_handle(multi.get(), easy.get());
+  libcurl().multi_add_handle(session.multi.get(), easy.get());
 }
 
 void Transfer::State::set_up_mail() {
   set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
   set(CURLOPT_USE_SSL, static_cast<long>(request.needs_tls ? CURLUSESSL_ALL : CURLUSESSL_NONE));
+  if (!request.user.empty()) set(CURLOPT_LOGIN_OPTIONS, request.login_options.c_str());
+  if (!request.bearer_token.empty()) set(CURLOPT_XOAUTH2_BEARER, request.bearer_token.c_str());
+  // Only the trace tells which command a reply belongs to.
+  set(CURLOPT_DEBUGFUNCTION, &State::on_trace);
+  set(CURLOPT_DEBUGDATA, this);
+  set(CURLOPT_VERBOSE, 1L);
   set(CURLOPT_MAIL_FROM, request.from.c_str());
   add(recipients, request.to);
   set(CURLOPT_MAIL_RCPT, recipients.get());
@@ -163,6 +189,7 @@ void Transfer::State::set_up_mail() {
 
 void Transfer::State::set_up_post() {
   set(CURLOPT_PROTOCOLS_STR, "http,https");
+  set(CURLOPT_FORBID_REUSE, 1L);
   if (!request.is_get) {
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
     set(CURLOPT_POSTFIELDS, request.body.data());
@@ -189,13 +216,42 @@ curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockad
   const int fd =
       http::open_outbound_socket(rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
   if (fd < 0) return CURL_SOCKET_BAD;
-  state.sockets.push_back(fd);
+  state.session.sockets.push_back(fd);
+  state.is_quitting = false;
   return fd;
 }
 
-int Transfer::State::close_socket(void* self, curl_socket_t socket) {
-  std::erase(static_cast<State*>(self)->sockets, socket);
-  return ::close(socket);
+int Transfer::State::on_trace(CURL*, curl_infotype type, char* text, size_t size, void* self) {
+  if (type == CURLINFO_HEADER_OUT) static_cast<State*>(self)->on_mail_command({text, size});
+  return 0;
+}
+
+void Transfer::State::on_mail_command(std::string_view line) {
+  has_progressed = true;
+  if (line == "QUIT\r\n") {
+    is_quitting = true;
+    session.shut_down(SHUT_RD);  // libcurl would block until the reply arrives
+    return;
+  }
+  if (line.starts_with("AUTH ")) result.stage = MailStage::kLogin;
+  if (line.starts_with("MAIL FROM:")) result.stage = MailStage::kSender;
+  if (line.starts_with("RCPT TO:")) result.stage = MailStage::kRecipient;
+  if (line == "DATA\r\n") result.stage = MailStage::kData;
+  result.status = 0;
+}
+
+// Returns false to end the transfer.
+bool Transfer::State::on_mail_reply(std::string_view line) {
+  constexpr size_t kCodeBytes = 3;
+  if (is_decided || is_quitting) return true;
+  const std::string_view text = line.substr(std::min(line.size(), kCodeBytes + 1));
+  result.reply = printable(is_within_reply ? result.reply + " " + std::string(text) : std::string(line));
+  result.status = parse_integer<int>(line.substr(0, kCodeBytes)).value_or(0);
+  is_within_reply = line.size() > kCodeBytes && line[kCodeBytes] == '-';
+  if (request.needs_utf8 && !may_use_utf8(line)) return false;
+  is_decided = !is_within_reply && sent == request.body.size();
+  result.is_accepted = is_decided && line.starts_with('2');
+  return true;
 }
 
 // Returns false at the end of the last EHLO response if it did not offer SMTPUTF8. libcurl would send the address anyway.
@@ -217,15 +273,8 @@ size_t Transfer::State::on_header(char* text, size_t, size_t size, void* self) {
   State& state = *static_cast<State*>(self);
   const std::string_view line(text, size);
   state.has_progressed = true;
-  if (state.request.kind == TransferRequest::Kind::kMail) {
-    // Replies after the one to the message, including the reply to QUIT, do not concern the message.
-    if (state.is_decided || line.starts_with("221")) return size;
-    state.result.reply = printable(line);
-    const bool is_last = line.size() < 4 || line[3] != '-';
-    if (state.request.needs_utf8 && !state.may_use_utf8(line)) return 0;
-    state.is_decided = is_last && state.sent == state.request.body.size();
-    state.result.is_accepted = state.is_decided && line.starts_with('2');
-  } else if (line.starts_with("HTTP/")) {
+  if (state.request.kind == TransferRequest::Kind::kMail) return state.on_mail_reply(line) ? size : 0;
+  if (line.starts_with("HTTP/")) {
     state.result.reply = printable(line);
     state.response_bytes = 0;
   }
@@ -252,8 +301,7 @@ size_t Transfer::State::on_read(char* into, size_t, size_t size, void* self) {
 }
 
 int Transfer::State::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  State& state = *static_cast<State*>(self);
-  return state.is_cancelled || (state.result.is_accepted && ++state.calls_after_end > kQuitCallsMax) ? 1 : 0;
+  return static_cast<State*>(self)->is_cancelled ? 1 : 0;
 }
 
 void Transfer::State::end(CURLcode code) {
@@ -261,47 +309,45 @@ void Transfer::State::end(CURLcode code) {
   curl_off_t retry_after = 0;
   libcurl().easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
   libcurl().easy_getinfo(easy.get(), CURLINFO_RETRY_AFTER, &retry_after);
-  result.status = static_cast<int>(status);
+  is_done = true;
+  const bool is_post = request.kind == TransferRequest::Kind::kPost;
+  if (is_post) result.status = static_cast<int>(status);
+  if (code == CURLE_LOGIN_DENIED) result.stage = MailStage::kLogin;  // also without a common mechanism
   result.retry_after_s = retry_after;
-  result.is_rejected = lacks_utf8 || is_rejected(code);
+  result.is_rejected = lacks_utf8 || (is_post && (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT));
   char* location = nullptr;
   libcurl().easy_getinfo(easy.get(), CURLINFO_REDIRECT_URL, &location);
   if (location != nullptr) result.location = location;
   if (code == CURLE_OK) return;
   result.failure = error[0] != '\0' ? printable(error) : libcurl().easy_strerror(code);
   if (code == CURLE_COULDNT_CONNECT && !denial_reason.empty()) result.failure = denial_reason;
+  if (code == CURLE_PEER_FAILED_VERIFICATION) result.failure += "; to trust a private CA, set weir.alerts.truststore.location";
+  if (code == CURLE_SSL_CACERT_BADFILE) result.failure += "; set weir.alerts.truststore.location to a PEM file";
+  if (code == CURLE_LOGIN_DENIED) result.failure += "; check weir.smtp.password.file and weir.smtp.auth.mechanism";
+  if (code == CURLE_USE_SSL_FAILED && request.user.empty())
+    result.failure = "STARTTLS is not supported; for a relay without TLS, set weir.smtp.starttls=disabled";
   long tunnel_status = 0;
   libcurl().easy_getinfo(easy.get(), CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
   if (tunnel_status >= 300) result.failure = http::proxy_rejection(static_cast<int>(tunnel_status));
 }
 
-bool Transfer::State::is_rejected(CURLcode code) const {
-  if (request.kind == TransferRequest::Kind::kPost) {
-    return code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_URL_MALFORMAT;
-  }
-  // A rejection of MAIL, RCPT or DATA is a send error. A rejection of the greeting or of authentication concerns no message.
-  const bool is_about_message = code == CURLE_SEND_ERROR || sent == request.body.size();
-  const bool is_about_login = result.status == 530 || result.status == 534 || result.status == 535 || result.status == 538;
-  return !result.is_accepted && is_about_message && result.status >= 500 && !is_about_login;
-}
-
-Transfer::Transfer(TransferRequest request, const http::OutboundRules& rules)
-    : state_(std::make_unique<State>(std::move(request), rules)) {}
+Transfer::Transfer(TransferRequest request, const http::OutboundRules& rules, TransferSession& session)
+    : state_(std::make_unique<State>(std::move(request), rules, *session.state_)) {}
 
 Transfer::~Transfer() {
   // Otherwise libcurl would end an incomplete e-mail with a dot, which submits it, and wait for the response.
-  for (const curl_socket_t socket : state_->sockets) ::shutdown(socket, SHUT_RDWR);
-  if (state_->easy != nullptr) libcurl().multi_remove_handle(state_->multi.get(), state_->easy.get());
+  if (!state_->is_done) state_->session.shut_down(SHUT_RDWR);
+  if (state_->easy != nullptr) libcurl().multi_remove_handle(state_->session.multi.get(), state_->easy.get());
 }
 
 Transfer::Progress Transfer::advance() {
   if (state_->easy == nullptr) state_->set_up();
   state_->has_progressed = false;
   int running = 0;
-  const CURLMcode code = libcurl().multi_perform(state_->multi.get(), &running);
+  const CURLMcode code = libcurl().multi_perform(state_->session.multi.get(), &running);
   WEIR_ASSERT(code == CURLM_OK, static_cast<int>(code));
   int left = 0;
-  while (const CURLMsg* message = libcurl().multi_info_read(state_->multi.get(), &left)) {
+  while (const CURLMsg* message = libcurl().multi_info_read(state_->session.multi.get(), &left)) {
     if (message->msg != CURLMSG_DONE) continue;
     state_->end(message->data.result);
     return Progress::kDone;

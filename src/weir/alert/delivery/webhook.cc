@@ -31,12 +31,11 @@ bool may_forward_credentials(const UrlParts& from, const UrlParts& to) {
 
 std::vector<std::string> own_headers(const Message& message) { return {"User-Agent: weir", "Weir-Id: " + message.id}; }
 
-SendOutcome retry_later(const TransferResult& result, std::string reason, bool is_server_unavailable) {
-  SendOutcome outcome{
-      .kind = SendOutcome::Kind::kRetry, .reason = std::move(reason), .is_server_unavailable = is_server_unavailable};
+SendOutcome retry_later(const TransferResult& result, std::string reason, FailureScope scope) {
+  SendOutcome outcome{.kind = SendOutcome::Kind::kRetry, .reason = std::move(reason), .scope = scope};
   if (result.retry_after_s > 0) {
     outcome.retry_after = std::chrono::seconds(std::min(result.retry_after_s, kRetryAfterMax_s));
-    outcome.is_server_unavailable = true;  // Retry-After applies to all messages for this server
+    outcome.scope = FailureScope::kServer;  // Retry-After applies to all messages for this server
   }
   return outcome;
 }
@@ -52,7 +51,6 @@ Result<TransferRequest> webhook_request(const Message& message, const SenderOpti
   TransferRequest request{.kind = TransferRequest::Kind::kPost, .url = url.url, .body = message.body};
   request.user = url.user;
   request.password = url.password;
-  request.ca_file = options.ca_file;
   request.timeout = options.timeout;
   request.headers = own_headers(message);
   bool has_type = false;
@@ -94,10 +92,10 @@ Result<TransferRequest> make_redirect_request(const Message& message, const Tran
 SendOutcome webhook_outcome(const TransferResult& result) {
   const int status = result.status;
   if (status >= 200 && status < 300) return {.reason = result.reply};  // even if the rest of the response was lost
-  if (status == 408 || status == 429 || status >= 500) return retry_later(result, result.reply, false);
+  if (status == 408 || status == 429 || status >= 500) return retry_later(result, result.reply, FailureScope::kMessage);
   if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.failure};
   if (status >= 400 || result.failure.empty()) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
-  return retry_later(result, result.failure, true);
+  return retry_later(result, result.failure, FailureScope::kServer);
 }
 
 }  // namespace weir::alert

@@ -27,7 +27,7 @@ struct Message {
   std::string to;       // address or URL
   std::string subject;  // e-mails only
   std::string body;
-  // A webhook's headers, as name and value. They may contain credentials, so they are never returned to readers of firings.
+  // Additional headers, as name and value. They may contain credentials, so they are never returned to readers of firings.
   std::vector<std::pair<std::string, std::string>> headers;
   bool has_default_body = false;  // Weir generated the webhook body, so it contains no secret
   std::string html = {};          // e-mails only: the HTML alternative of `body`; empty for none
@@ -50,7 +50,7 @@ struct Firing {
     kPending,     // in the outbox; retried after failures
     kSent,        // accepted by the server; without a mail server, only in the inbox
     kMissed,      // not sent, because it was due more than an hour earlier
-    kFailed,      // rejected permanently, or undeliverable for a day
+    kFailed,      // rejected permanently, or undeliverable for its retry time
     kSilenced,    // not sent, because a silence matched its row
     kQueued,      // waits for the message of its group
     kGrouped,     // listed in the message of the firing `reported_in`

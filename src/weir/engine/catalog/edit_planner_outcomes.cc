@@ -20,6 +20,7 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.pause = old.has_dropped_input() ? std::nullopt : old.pause;
   entry.resume = old.resume;
   entry.history = old.history;
+  entry.message_tag = old.message_tag;
   entry.is_continued = old.is_continued;
   entry.recipe = std::move(recipe);
 }
@@ -207,6 +208,7 @@ void EditPlanner::start_fresh(ObjectEntry& entry, const ObjectEntry* old) {
   entry.job = new_job_for(entry, old);
   entry.since_us = old == nullptr ? 0 : now_us_;
   entry.history.built_us = edit_.id;
+  if (entry.kind == sql::ObjectKind::kAlert) entry.message_tag = old != nullptr ? old->message_tag : request_.message_tag;
   entry.recipe.not_inlined = not_inlined_by(entry, entry.job);
   plan_.new_dataflows.insert(entry.name);
   replaced_.insert(entry.name);

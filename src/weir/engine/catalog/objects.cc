@@ -135,6 +135,7 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     if (entry.since_us > 0) alert->notify_from_us = entry.since_us;
     alert->silences = entry.silences;
     alert->withdrawals = entry.withdrawals;
+    alert->message_tag = entry.message_tag;
   }
   return dataflow;
 }

@@ -202,6 +202,7 @@ std::string entry_text(const ObjectEntry& entry) {
   }
   write_withdrawals(entry.withdrawals, json);
   write_silences(entry.silences, json);
+  if (entry.message_tag != 0) json.field("message_tag", entry.message_tag);
   write_version_fields(entry, json);
   if (entry.resume) write_resume(*entry.resume, json);
   if (entry.pause) {
@@ -241,6 +242,9 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   }
   WEIR_CHECK(parse_withdrawals(object.field("withdrawals"), entry.withdrawals));
   if (const codec::JsonValue* const silences = object.field("silences")) WEIR_CHECK(parse_silences(*silences, entry.silences));
+  if (object.field("message_tag") != nullptr) {
+    WEIR_TRY(entry.message_tag, number_field(object, "message_tag"));
+  }
   if (const codec::JsonValue* const resume = object.field("resume")) {
     WEIR_TRY(entry.resume, parse_resume(*resume));
   }

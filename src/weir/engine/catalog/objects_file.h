@@ -129,6 +129,7 @@ struct ObjectEntry {
   StateHistory history = {};
   bool is_continued = false;  // its state was converted from that of another definition
   std::optional<FrozenVersion> frozen = {};
+  uint64_t message_tag = 0;  // of an alert: chosen at its creation, and kept by every edit
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

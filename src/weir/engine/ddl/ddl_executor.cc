@@ -71,13 +71,21 @@ std::vector<RowTopic> topics_of(const sql::Prepared& prepared) {
   return topics;
 }
 
+// Ten random hexadecimal digits, or 0 if no statement creates an alert.
+uint64_t new_message_tag(const std::vector<sql::Prepared>& prepared, runtime::Environment& env) {
+  constexpr uint64_t kTagMin = uint64_t{1} << 39;
+  const auto is_alert = [](const sql::Prepared& one) { return std::holds_alternative<sql::CreateAlert>(one.what); };
+  return std::ranges::any_of(prepared, is_alert) ? kTagMin + env.random.word() % kTagMin : 0;
+}
+
 // An alert that is stored already stays valid, even if a later release would reject its notifications.
-Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
+Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before, std::string_view console_url) {
   for (const ObjectChange& change : plan.changes) {
     const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
     const ObjectEntry* const old = before.entry(change.name);
     if (dataflow == nullptr || !dataflow->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql))
       continue;
+    WEIR_CHECK(alert::check_console_url(std::get<alert::Definition>(dataflow->definition), console_url));
     WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->definition)));
   }
   return {};
@@ -270,7 +278,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
     append_warnings(text.results[i].notices, std::exchange(chosen.notices[made->name], {}));
     append_warnings(text.results[i].warnings, std::exchange(chosen.warnings[made->name], {}));
   }
-  EditRequest edit{.accepts_all = options.accepts};
+  EditRequest edit{.accepts_all = options.accepts, .message_tag = new_message_tag(text.prepared, context_.env)};
   if (find_revert(text.prepared) != nullptr) {
     WEIR_CO_TRY(edit.reverted, co_await expand_revert(&sql, &text, &rest, &options, caller));
   }
@@ -287,7 +295,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());
   if (!plan) co_return fail(privileges_.is_restricted(*caller) ? redacted_plan_error(plan.error()) : plan.error());
-  WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
+  WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects(), context_.options.sender.console_url));
   if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
   apply_pauses(text.prepared, plan->next.file);
   if (plan->next.file.objects.empty() && store_.objects().file.is_empty()) co_return std::move(text.results);

@@ -41,8 +41,11 @@ std::unique_ptr<streams::Dataflow> make_dataflow(const DataflowDefinition& dataf
                                                  const std::vector<streams::SourceDefinition>& sources,
                                                  const EngineOptions& options, const std::string& dir) {
   if (dataflow.is_view()) return std::make_unique<streams::View>(std::get<streams::ViewDefinition>(dataflow.definition));
-  if (dataflow.is_alert())
-    return std::make_unique<alert::AlertDataflow>(std::get<alert::Definition>(dataflow.definition), dataflow.sources);
+  if (dataflow.is_alert()) {
+    alert::Definition definition = std::get<alert::Definition>(dataflow.definition);
+    definition.console_url = options.sender.console_url;
+    return std::make_unique<alert::AlertDataflow>(std::move(definition), dataflow.sources);
+  }
   const auto& sink = std::get<streams::SinkDefinition>(dataflow.definition);
   if (dataflow.connector() != nullptr) return std::make_unique<connect::ConnectorSink>(sink, sources, options.spill_max, dir);
   return std::make_unique<streams::TopicSink>(sink);

@@ -99,7 +99,9 @@ Task<Result<StatementResult>> AlertTester::run(const sql::TestAlert* test, Reque
   const DataflowDefinition* const stored = store_.objects().dataflow(test->name);
   if (!test->unsaved && (stored == nullptr || !stored->is_alert()))
     co_return fail(SqlState::kObjectNotInPrerequisiteState, fmt::format("alert \"{}\" is invalid or was dropped", test->name));
-  const alert::Definition definition = test->unsaved ? alert_of(*test->unsaved) : std::get<alert::Definition>(stored->definition);
+  alert::Definition definition = test->unsaved ? alert_of(*test->unsaved) : std::get<alert::Definition>(stored->definition);
+  definition.console_url = context_.options.sender.console_url;
+  WEIR_CO_CHECK(alert::check_console_url(definition, definition.console_url));
   if (test->unsaved) WEIR_CO_CHECK(alert::check_notifications(definition));
   if (definition.notifications.empty() || (test->is_resolved && !definition.policy.sends_resolved)) {
     co_return fail(

@@ -9,6 +9,26 @@ std::string absolute_path(std::string path, const ConfigInput& input) {
   return path.starts_with('/') ? path : fmt::format("{}/{}", input.working_dir, path);
 }
 
+void choose_smtp_security(const Settings& settings, alert::SenderOptions& sender, Problems& problems) {
+  const std::string starttls = text_of(settings, "weir.smtp.starttls");
+  if (starttls == "required") sender.smtp_starttls = alert::StartTls::kRequired;
+  if (starttls == "disabled") sender.smtp_starttls = alert::StartTls::kDisabled;
+  const std::string mechanism = text_of(settings, "weir.smtp.auth.mechanism");
+  if (mechanism == "plain") sender.smtp_mechanism = alert::SmtpMechanism::kPlain;
+  if (mechanism == "login") sender.smtp_mechanism = alert::SmtpMechanism::kLogin;
+  if (mechanism == "xoauth2") sender.smtp_mechanism = alert::SmtpMechanism::kXoauth2;
+  const bool has_user = sender.smtp_url.contains('@');
+  if (sender.smtp_starttls == alert::StartTls::kDisabled && has_user && sender.smtp_url.starts_with("smtp://")) {
+    problems.push_back(
+        problem_at(where_set(settings, "weir.smtp.starttls"),
+                   "weir.smtp.starttls=disabled would send the password unencrypted; remove the user from weir.smtp.url"));
+  }
+  if (sender.smtp_mechanism != alert::SmtpMechanism::kAuto && (!has_user || sender.smtp_password_file.empty())) {
+    problems.push_back(problem_at(where_set(settings, "weir.smtp.auth.mechanism"),
+                                  "weir.smtp.auth.mechanism requires a user in weir.smtp.url, and weir.smtp.password.file"));
+  }
+}
+
 alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& input, bool is_loopback_only,
                                    Problems& problems) {
   alert::SenderOptions sender;
@@ -26,6 +46,9 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
     problems.push_back(
         problem_at(where_set(settings, "weir.smtp.url"), "weir.smtp.url requires weir.smtp.from, the sender address"));
   }
+  choose_smtp_security(settings, sender, problems);
+  sender.ca_file = text_of(settings, "weir.alerts.truststore.location");
+  if (!sender.ca_file.empty()) sender.ca_file = absolute_path(sender.ca_file, input);
   std::string allowed = text_of(settings, "weir.outbound.allow");
   if (allowed.empty()) allowed = is_loopback_only ? "public,private,loopback" : "public,private";
   Result<http::OutboundRules> rules = http::OutboundRules::parse(allowed);
@@ -77,6 +100,13 @@ engine::EngineOptions read_engine_options(const Settings& settings, const Config
       .connector_access = choose_connector_access(settings, input, is_loopback_only),
       .standbys = static_cast<int>(number_of(settings, "weir.sql.standbys")),
   };
+}
+
+std::string console_url_of(const HttpOptions& http) {
+  if (http.proxy.url) return http.proxy.url->origin + http.proxy.url->path;
+  const std::string& host = http.bind.host;
+  if (http.next_free_port || http.bind.port == 0 || host.empty() || host == "0.0.0.0" || host == "::") return {};
+  return (http.is_encrypted ? "https://" : "http://") + http.bind.text();
 }
 
 }  // namespace weir::node

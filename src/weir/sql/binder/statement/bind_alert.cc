@@ -20,12 +20,13 @@ namespace {
 using Notification = CreateAlert::Notification;
 
 constexpr std::string_view kEmailArguments[] = {
-    "to", "subject", "body", "html", "resolved_subject", "resolved_body", "resolved_html", "on_doubt"};
+    "to",       "subject",  "body",           "html", "resolved_subject", "resolved_body", "resolved_html",
+    "on_doubt", "reply_to", "unsubscribe_url"};
 constexpr std::string_view kWebhookArguments[] = {"url", "body", "resolved_body", "escape", "on_doubt"};
 // alert/delivery/report.cc provides their values.
 constexpr std::string_view kBuiltinPlaceholders[] = {
-    "alert.name", "alert.status", "alert.id",      "alert.dedup_key",    "alert.title",    "alert.text",
-    "alert.rows", "alert.count",  "alert.is_test", "alert.triggered_at", "alert.fired_at", "alert.resolved_at"};
+    "alert.name",  "alert.status",  "alert.id",           "alert.dedup_key", "alert.title",       "alert.text", "alert.rows",
+    "alert.count", "alert.is_test", "alert.triggered_at", "alert.fired_at",  "alert.resolved_at", "alert.url"};
 constexpr int64_t kHourlyLimitMax = 1'000'000;
 
 std::vector<std::string_view> names_of(const columnar::Schema& schema) {
