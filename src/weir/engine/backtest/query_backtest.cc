@@ -311,7 +311,8 @@ Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statemen
     const VisibleObjects visible = co_await privileges_.visible_objects(&queries->caller);
     hides_secrets = !visible.own.contains(statement->name) && !visible.alterable_alerts.contains(statement->name);
   }
-  WEIR_CO_TRY(const DataflowDefinition dataflow, backtest_definition(*statement, store_.objects(), queries->topics));
+  WEIR_CO_TRY(DataflowDefinition dataflow, backtest_definition(*statement, store_.objects(), queries->topics));
+  std::get<alert::Definition>(dataflow.definition).console_url = context_.options.sender.console_url;
   const auto state = std::make_unique<BacktestState>(dataflow, *statement, hides_secrets, *control);
   const auto patience = [&] {
     return client::Patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
