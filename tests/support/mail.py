@@ -2,6 +2,7 @@
 
 import email
 import socketserver
+import sys
 import threading
 
 
@@ -28,12 +29,17 @@ class MailSession(socketserver.StreamRequestHandler):
 
 class MailServer(socketserver.ThreadingTCPServer):
     daemon_threads = True
+    request_queue_size = 64
 
     def __init__(self):
         super().__init__(("127.0.0.1", 0), MailSession)
         self.defers = False
         self.messages = []
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()  # shutdown() waits for the next poll
+
+    def handle_error(self, request, client_address):
+        if not isinstance(sys.exception(), ConnectionError):  # a node does not wait for the reply to QUIT
+            super().handle_error(request, client_address)
 
     def server_close(self):
         self.shutdown()  # the thread would keep polling the descriptor, and so hold open the next socket that reuses it

@@ -159,7 +159,7 @@ TEST(AlertDataflow, a_rejected_message_is_listed_with_its_reason) {
   EXPECT_THAT(firing.messages.at(1).headers, IsEmpty()) << "they may hold a password";
 }
 
-// Property: a message that cannot be sent for a day fails with the last error.
+// Property: a message that cannot be sent for a day fails with the last error, unless that is a sending limit.
 TEST(AlertDataflow, gives_up_after_a_day) {
   AlertDataflow part(hesitant_shopper(), {shop_source()});
   part.change(0, shop_batch(kThreeLooks));
@@ -169,6 +169,8 @@ TEST(AlertDataflow, gives_up_after_a_day) {
   ASSERT_TRUE(ref);
   const SendOutcome away{.kind = SendOutcome::Kind::kRetry, .reason = "connection refused", .scope = FailureScope::kServer};
   EXPECT_FALSE(part.outbox().record_attempt(*ref, away, after(86'400)));
+  const SendOutcome limit{.kind = SendOutcome::Kind::kRetry, .retry_time = kSendingLimitRetryTime};
+  EXPECT_FALSE(part.outbox().record_attempt(*ref, limit, after(86'432)));
   EXPECT_TRUE(part.outbox().record_attempt(*ref, away, after(86'432)));
   EXPECT_EQ(state_of(part), State::kFailed);
   EXPECT_THAT(part.firings(1).at(0).last_error, HasSubstr("connection refused"));

@@ -81,7 +81,7 @@ TEST(Mail, accepts_exactly_one_address) {
   EXPECT_EQ(request.error().code(), ErrorCode::kInvalidArgument);
 }
 
-// Property: a password is sent only over TLS, and only a local relay is contacted without TLS.
+// Property: a password is sent only over TLS, and by default only a local relay is contacted without TLS.
 TEST(Mail, where_tls_is_needed) {
   SenderOptions options = mail_options();
   const auto with_login = mail_request(kMail, options, "secret", 0);
@@ -97,6 +97,11 @@ TEST(Mail, where_tls_is_needed) {
   EXPECT_TRUE(needs_tls("smtp://weir@localhost"));
   EXPECT_FALSE(needs_tls("smtp://localhost:1025"));
   EXPECT_FALSE(needs_tls("smtp://[::1]:1025"));
+  options.smtp_starttls = StartTls::kRequired;
+  EXPECT_TRUE(needs_tls("smtp://localhost"));
+  options.smtp_starttls = StartTls::kDisabled;
+  EXPECT_FALSE(needs_tls("smtp://mail.example"));
+  EXPECT_TRUE(needs_tls("smtp://weir@mail.example"));
   options.smtp_url = "mail.example:25";
   EXPECT_EQ(mail_request(kMail, options, "", 0).error().code(), ErrorCode::kInvalidConfig);
 }

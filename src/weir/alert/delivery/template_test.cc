@@ -20,6 +20,19 @@ Value number(int64_t value) { return {Type{TypeKind::kBigint}, value}; }
 const Row kRow = {
     {"user_id", number(7)}, {"name", text("Ann \"A\"\r\nBcc: x@y")}, {"none", {Type{TypeKind::kText}, std::monostate()}}};
 
+// Property: in an e-mail, exactly the values after the host of a link are percent-encoded. Fails if a whole URL is encoded, or a
+// link extends into the text after it.
+TEST(Template, values_in_links_are_percent_encoded) {
+  const Row row = {{"v", text("a&b")}, {"url", text("https://h/p")}, {"path", text("/p/q")}};
+  const auto plain = [&](std::string_view source) { return fill(source, row, EscapeMode::kMailText); };
+  const auto html = [&](std::string_view source) { return fill(source, row, EscapeMode::kMailHtml); };
+  EXPECT_EQ(plain("and/or?{{v}} https://h/{{v}}#{{v}}\n{{v}}"), "and/or?a&b https://h/a%26b#a%26b\na&b");
+  EXPECT_EQ(plain("{{url}}?to={{url}} https://h{{path}}"), "https://h/p?to=https%3A%2F%2Fh%2Fp https://h/p/q");
+  EXPECT_EQ(html("<a HREF = '{{url}}?q=x {{v}}' title='{{v}}'>"), "<a HREF = 'https://h/p?q=x a%26b' title='a&#38;b'>");
+  EXPECT_EQ(html("<a href=https://h/{{v}}>{{v}}"), "<a href=https://h/a%26b>a&#38;b");
+  EXPECT_EQ(html("<img src='data:image/png;base64,{{path}}'>"), "<img src='data:image/png;base64,/p/q'>");
+}
+
 // Property: a value is escaped in every context. Fails if a line break reaches a header, a quote ends a JSON string, or a slash
 // changes a URL's path.
 TEST(Template, values_are_escaped) {
