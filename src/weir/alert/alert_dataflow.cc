@@ -109,6 +109,8 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
                         .time = predecessor.until_,
                         .clock_offset_us = predecessor.clock_offset_for(*this)},
                        !has_event_time_);
+  if (predecessor.tick_ != streams::kNoTime) loads_.inherit(predecessor.loads_);
+  existing_.inherit(predecessor.existing_);
   notifier_.inherit(predecessor.notifier_);
   periods_.inherit(predecessor.periods_, predecessor.until_);
   outbox_.on_restored();
@@ -191,6 +193,7 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   if (delta.rows > 0 && !is_view(input)) clock_.on_records_read();
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
+  if (tick_ == streams::kNoTime) loads_.observe(input, rows);
   // A view may be computed from the same cut as a table, and in held epochs either may come first. The changes of a view have no
   // event time, so a table in which they are looked up must keep its place among them too.
   const auto keeps_order = [&](const streams::SourceDefinition& source) {
@@ -206,7 +209,7 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   } else if (is_view(input)) {
     view_rows_.add(input, rows);
   } else {
-    rows_.add(input, rows);
+    rows_.add(input, rows, tick_ == streams::kNoTime && loads_.contains(input));
   }
   return Step::kDone;
 }
@@ -226,6 +229,7 @@ void AlertDataflow::hold_epoch(const Frontier& at) {
 }
 
 Step AlertDataflow::finish_epoch(const Frontier& at) {
+  if (!is_finishing_epoch_) rows_.set_start(existing_.start(tick_ != streams::kNoTime, at.now));
   if (at.is_held) {
     hold_epoch(at);
     return Step::kDone;
@@ -272,6 +276,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     // The changes in view_rows_ are older than those in cut_rows_.
     if (view_tick_) view_tick_ = std::min(*view_tick_, cut_rows_.next_tick().value_or(kNever));
     is_view_tick_live_ = done != streams::kNoTime;
+    if (view_tick_ && is_view_tick_live_ && !rows_.next()) existing_.on_tick_without_records(*view_tick_, at);
     // In a replay, only the rows that still exist at its end fire.
     timers_from_ = tracker_.stores_rows() ? inheritance_.replay_end() : streams::kNoTime;
   } else {
@@ -289,6 +294,7 @@ void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
   if (definition_.skips_history && until_ == streams::kNoTime) inheritance_.begin_replay(floor_tick(at.now));
   const TimestampUs time = clock_.advance(at);
+  if (tick_ == streams::kNoTime && loads_.holds_time(at)) return;
   if (time != streams::kNoTime) until_ = std::max(until_, floor_tick(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
   // All records have been read. The predecessor's time is later only because it advanced while the sources were idle.
@@ -322,6 +328,7 @@ bool AlertDataflow::begin_tick(const Frontier& at) {
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
   if (next > inheritance_.replay_end()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
+  if (tick_ == streams::kNoTime) has_event_time_ ? loads_.on_first_tick() : existing_.on_snapshot(next);
   tick_ = next;
   put_metadata(metadata_, kTickKey, tick_);
   stage_ = with_rows == next ? Stage::kRows : Stage::kTimers;
@@ -335,6 +342,7 @@ void AlertDataflow::take_chunk() {
     if (!chunk_) view_tick_.reset();
     if (is_view_tick_live_) live_tick_ = tick_;
   }
+  if (!chunk_) chunk_ = loads_.take(rows_, cut_rows_);
   if (!chunk_) chunk_ = rows_.take(tick_);
   if (!chunk_) chunk_ = cut_rows_.take(tick_);
   if (chunk_ && is_view(chunk_->input) && is_view_tick_live_) live_tick_ = tick_;
@@ -343,7 +351,7 @@ void AlertDataflow::take_chunk() {
 
 void AlertDataflow::feed_chunk() {
   WEIR_ASSERT(chunk_);
-  if (graph_.change(chunk_->input, chunk_->rows) == Step::kMoreOutput) return;
+  if (chunk_->rows.rows > 0 && graph_.change(chunk_->input, chunk_->rows) == Step::kMoreOutput) return;
   if (!is_view(chunk_->input)) new_evidence_ = evidence_.select(*chunk_, tick_);
   chunk_.reset();
   stage_ = Stage::kRows;
@@ -459,11 +467,15 @@ void AlertDataflow::apply_transition(const KeyTracker::Transition& transition, c
 // The reason not to send a firing that is due, or an empty string if it should be sent.
 std::string_view AlertDataflow::missed_reason(const FiringRecord& record, TimestampUs now) const {
   const Firing& firing = record.firing;
-  if (definition_.notifications.empty() || record.is_live || notifier_.is_observed()) return {};
+  if (definition_.notifications.empty() || (notifier_.is_observed() && !misses_when_observed_)) return {};
+  const bool is_replayed = has_event_time_ && firing.due <= inheritance_.replay_end();
+  if (!definition_.notifies_existing && (is_replayed || existing_.contains(firing.appeared, record.is_live)))
+    return "the row existed before the alert, which has notify_existing = false";
+  if (record.is_live) return {};
   if (inheritance_.generation() == 0 && firing.due < definition_.notify_from_us)
     return "was due before this alert replaced its previous definition";
   // On an idle source, event time may lag the wall clock. That lag does not make a row late if it was detected in time.
-  const TimestampUs noticed = clock_.is_idle() ? std::max(firing.updated_at, until_) : now;
+  const TimestampUs noticed = clock_.is_idle() && !notifier_.is_observed() ? std::max(firing.updated_at, until_) : now;
   if (std::min(noticed, now) - kLateMaxUs > firing.due) return "detected more than an hour after it was due";
   return {};
 }

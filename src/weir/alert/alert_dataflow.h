@@ -26,12 +26,14 @@
 #include "weir/alert/definition.h"
 #include "weir/alert/delivery/notifier.h"
 #include "weir/alert/delivery/outbox.h"
+#include "weir/alert/existing_rows.h"
 #include "weir/alert/firing/evidence_store.h"
 #include "weir/alert/firing/firing_store.h"
 #include "weir/alert/firing/inheritance.h"
 #include "weir/alert/firing/key_tracker.h"
 #include "weir/alert/firing/period_store.h"
 #include "weir/alert/row_filter.h"
+#include "weir/alert/table_loads.h"
 #include "weir/alert/tick_rows.h"
 #include "weir/alert/view_rows.h"
 #include "weir/streams/graph.h"
@@ -64,6 +66,9 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   Outbox& outbox() { return outbox_; }
   // For a backtest: no firing is missed, and `observer` gets the outcomes instead of the history and the outbox.
   void observe(FiringObserver& observer) { notifier_.observe(observer); }
+  // Makes an observed alert miss old firings, as a new alert does.
+  void miss_old_firings() { misses_when_observed_ = true; }
+  const TableLoads& table_loads() const { return loads_; }
   // Takes the silences, which apply from the next firing on, and the withdrawals of `changed`.
   void set_controls(const Definition& changed) {
     notifier_.set_silences(changed.silences);
@@ -141,6 +146,8 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   KeyTracker tracker_;
   streams::Table metadata_;  // scalar state, by name (metadata_table.h)
   AlertClock clock_;
+  TableLoads loads_{definition_, inputs_, metadata_};
+  ExistingRows existing_{definition_, metadata_};
   Inheritance inheritance_;
   EvidenceStore evidence_;
   FiringStore firings_;
@@ -163,6 +170,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   bool is_finishing_epoch_ = false;
   streams::AlertProgress progress_{.has_event_time = has_event_time_};
   bool has_cuts_ = false;
+  bool misses_when_observed_ = false;
 };
 
 }  // namespace weir::alert

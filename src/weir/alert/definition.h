@@ -45,6 +45,9 @@ struct Definition {
   std::string text;                         // the statement as written
   NotificationPolicy policy = {};
   bool skips_history = false;          // of the records from before the start, only rows that still exist then fire
+  bool notifies_existing = true;       // existing_rows.h
+  bool backdates_table_loads = false;  // table_loads.h
+  int64_t built_us = 0;                // the time of the statement that started its state; 0 if unknown
   std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_controls()
   std::vector<Withdrawal> withdrawals = {};
   uint64_t message_tag = 0;      // part of its message IDs, unless it is 0

@@ -24,6 +24,7 @@ constexpr char kPartialRow = 'p';
 constexpr char kTransientRow = 'q';
 // Ends the key of a row that its origin precedes.
 constexpr char kWithOrigin = 'o';
+constexpr size_t kEarlyRowsScannedMax = 4096;  // per step
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
 
 int64_t deferred_weight(std::string_view key) {
@@ -70,7 +71,10 @@ size_t TickRows::time_column(const streams::SourceDefinition& source) {
 
 bool TickRows::has_origin(std::string_view key) { return key.size() > kKeyBytes && key.back() == kWithOrigin; }
 
-void TickRows::add(size_t input, const Batch& rows) { batches_.push_back({input, rows}); }
+void TickRows::add(size_t input, const Batch& rows, bool is_deferred) {
+  batches_.push_back({input, rows});
+  is_deferred_.push_back(is_deferred);
+}
 
 void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
   until_ = until;
@@ -82,9 +86,11 @@ void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
       TimestampUs time = times.is_null(row) ? done : times.get<TimestampUs>(row);
       time = streams::PartitionWatermark::plausible_time(
           time, stamps.is_null(row) ? streams::kNoTime : stamps.get<TimestampUs>(row), now);
+      if (start_ && !stamps.is_null(row) && stamps.get<TimestampUs>(row) < *start_)
+        time = std::min(time, floor_tick(*start_) - 1);
       time = std::max(time, done);
       if (!sources_[chunk.input].key.empty()) time = ordered_time(chunk, row, time);
-      if (time < until) {
+      if (time < until && !is_deferred_[batch]) {
         due_.push_back({tick_of(time), batch, row});
       } else {
         defer(chunk, row, time);
@@ -186,9 +192,29 @@ std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
   return chunk;
 }
 
+std::optional<TickRows::Chunk> TickRows::take_early(Range& range) {
+  std::vector<std::string> keys;
+  columnar::BatchBuilder builder(sources_[range.input].schema);
+  size_t scanned = 0;
+  deferred_.scan(std::string(range.from), [&](std::string_view key, std::string_view row) {
+    if (time_of(key) >= range.end) return false;
+    range.from.assign(key).push_back('\0');
+    if (static_cast<uint8_t>(key[kTimeBytes]) == range.input) {
+      if (has_origin(key)) streams::take_sized(row);  // a row that is early cannot be late
+      read_stored(row, builder, deferred_weight(key));
+      keys.emplace_back(key);
+    }
+    return ++scanned < kEarlyRowsScannedMax && !builder.is_full();
+  });
+  if (scanned == 0) return std::nullopt;
+  for (const std::string& key : keys) deferred_.erase(key);
+  return Chunk{range.input, builder.finish()};
+}
+
 void TickRows::end() {
   WEIR_ASSERT(taken_ == due_.size(), taken_, due_.size());
   batches_.clear();
+  is_deferred_.clear();
   due_.clear();
   taken_ = 0;
 }

@@ -29,7 +29,10 @@ class TickRows {
   // `sources` is indexed by input.
   explicit TickRows(std::vector<streams::SourceDefinition> sources);
 
-  void add(size_t input, const columnar::Batch& rows);
+  // With `is_deferred`, the rows enter the table even if they are due, so that take_early() finds them.
+  void add(size_t input, const columnar::Batch& rows, bool is_deferred = false);
+  // Records that were written before `start` join a tick up to it, so that they share no tick with later events.
+  void set_start(std::optional<TimestampUs> start) { start_ = start; }
   // Starts an epoch: event time is at tick `until`, and the ticks up to `done` have been processed.
   void begin(TimestampUs done, TimestampUs until, TimestampUs now);
   // The next tick that has rows, up to `until`.
@@ -40,6 +43,14 @@ class TickRows {
   };
   // Returns a chunk of the rows of `tick`, which must be next(). Returns nullopt when none are left.
   std::optional<Chunk> take(TimestampUs tick);
+  // The deferred rows of one input, from a key of table() up to a time.
+  struct Range {
+    size_t input;
+    std::string from;
+    TimestampUs end;
+  };
+  // Returns a chunk of `range` ahead of its tick, and advances the range. The chunk may be empty; nullopt ends the range.
+  std::optional<Chunk> take_early(Range& range);
   void end();
   void visit(size_t input, streams::BufferedInput::Visit visit) const;
 
@@ -68,6 +79,8 @@ class TickRows {
   std::vector<Chunk> batches_;    // the batches added in this epoch
   std::vector<RowPosition> due_;  // the rows of batches_ that are due, sorted by tick
   size_t taken_ = 0;
+  std::vector<bool> is_deferred_;  // by batch
+  std::optional<TimestampUs> start_;
   std::map<std::pair<size_t, int32_t>, TimestampUs> latest_;  // for ordered_time(), by input and partition
   TimestampUs until_ = streams::kNoTime;
   streams::Table deferred_;  // time, input, partition, offset -> row

@@ -68,6 +68,10 @@ std::string changes_json(const std::vector<engine::StatementResult>& results, bo
         .field("old_name", unless_empty(change.old_name));
     json.field("effect", unless_empty(engine::name_of(change.effect))).field("target", unless_empty(change.target));
     json.field("rows_max", change.rows_max < 0 ? std::nullopt : std::optional(change.rows_max));
+    if (!change.start.empty()) {
+      json.field("start", change.start);
+      json.field("messages_at_once", change.messages_at_once < 0 ? std::nullopt : std::optional(change.messages_at_once));
+    }
     json.key("description").array(change.description).end_object();
   }
   return json.end_array().end_object().take();

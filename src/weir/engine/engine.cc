@@ -7,6 +7,7 @@
 #include "weir/alert/firing/redaction.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/backtest/query_backtest.h"
+#include "weir/engine/backtest/start_forecast.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/dashboard/dashboard_reader.h"
 #include "weir/engine/ddl/ddl_executor.h"
@@ -57,6 +58,7 @@ struct Engine::State {
 
   // Returns the alerts that the caller may read, once their firings are here. If `alert` is not empty, only that one.
   Task<Result<Names>> load_alerts(std::string alert, const auth::Caller* caller);
+  Task<Result<std::vector<StatementResult>>> execute_ddl(std::string sql, ExecuteOptions options, const auth::Caller* caller);
 
   EngineContext context;
   ObjectStore store{context};
@@ -93,6 +95,16 @@ Task<Result<Names>> Engine::State::load_alerts(std::string alert, const auth::Ca
     if (!loaded && (!alert.empty() || loaded.error().code() == ErrorCode::kUnavailable)) co_return fail(loaded.error());
   }
   co_return readable;
+}
+
+Task<Result<std::vector<StatementResult>>> Engine::State::execute_ddl(std::string sql, ExecuteOptions options,
+                                                                      const auth::Caller* caller) {
+  const StartForecast forecast{context, deployment, queries, backtests, options.request, options.dry_run};
+  std::vector<DataflowDefinition> alerts;
+  if (!options.skips_known_version) options.new_alerts = &alerts;
+  auto results = co_await ddl.execute(std::move(sql), std::move(options), caller);
+  if (results && !results->empty()) co_await forecast_starts(forecast, &alerts, &results->back());
+  co_return results;
 }
 
 Engine::Engine(runtime::Environment& env, client::Cluster& cluster, EngineOptions options)
@@ -155,7 +167,7 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     WEIR_CO_CHECK(
         co_await state_->context.query_pool.parse(caller.principal.text(), sql, find_table, queries.request->stop.token()));
   if (table) co_return co_await rewrite_table(parts, *table, std::move(sql), std::move(options));
-  if (queries.statements.empty()) co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);
+  if (queries.statements.empty()) co_return co_await state_->execute_ddl(std::move(sql), std::move(options), &caller);
   auto results = co_await state_->queries.execute_all(&queries, queries.request->stop.token());
   // The table was altered while the statement waited, and no row was written.
   const bool is_outdated = !results && results.error().sql_state() == SqlState::kUndefinedTable &&

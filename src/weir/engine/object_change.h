@@ -36,6 +36,9 @@ struct ObjectChange {
   std::string target = {};                    // of a sink: 'topic "a"' or 'table "b"'
   int64_t rows_max = -1;                      // the most rows that the effect applies to; -1 if that is unknown
   std::vector<std::string> description = {};  // all of the above, as sentences
+  // For a new alert with receivers.
+  int64_t messages_at_once = -1;  // -1 if they were not counted
+  std::string start = {};         // that number as a sentence, or why it is unknown
 };
 
 inline std::string_view name_of(ObjectChange::Action action) {

@@ -13,7 +13,8 @@
 
 namespace weir::engine {
 
-struct Request;  // request.h
+struct DataflowDefinition;  // catalog/definitions.h
+struct Request;             // request.h
 
 struct ViewRows {
   columnar::Schema schema;
@@ -33,6 +34,8 @@ struct ExecuteOptions {
   std::string if_version = {};            // the last statement must replace this version of its object (definition_version.h)
   bool is_strict = false;                 // reject loss, implied drops, and effects outside Weir
   bool accepts = false;                   // sinks and alerts do not wait for ACCEPT
+  // Set by Engine. Receives the alerts with receivers that the text creates.
+  std::vector<DataflowDefinition>* new_alerts = nullptr;
 };
 
 struct StatementResult {

@@ -71,6 +71,7 @@ struct PlannerRules {
   // Functions follow PostgreSQL at the ends of their ranges and for rare template patterns; docs/internals/columnar.md lists
   // them.
   bool handles_edge_cases = version >= 7;
+  bool backdates_table_loads = version >= 7;  // alert/table_loads.h
 
   // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
   // release cannot load. No stored object depends on that rejection.
@@ -79,6 +80,7 @@ struct PlannerRules {
   bool has_named_sink_keys = version >= 6;  // the option `key`
   bool has_forced_drop = version >= 6;      // DROP ... FORCE
   bool has_table_changes = version >= 6;    // added columns, indexes on tables, and ASC or DESC in an index
+  bool has_notify_existing = version >= 7;  // an option of alerts
 
   // Rules that only add a check: an earlier version accepts the statement, so that its stored objects still load.
   bool limits_planning = version >= 2;                // planning_budget.h, and the size of constants

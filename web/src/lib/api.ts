@@ -56,6 +56,8 @@ export interface Change {
   action: string;
   loss?: string | null; // why a rebuild lacks history
   effect?: 'overwrites_rows' | 'repeats_records' | 'may_notify' | null;
+  start?: string; // what a new alert sends at once
+  messages_at_once?: number | null;
   description: string[];
 }
 

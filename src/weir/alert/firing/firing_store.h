@@ -38,6 +38,7 @@ class FiringStore {
   std::optional<FiringRecord> find(const FiringKey& key) const;
   // Returns the firings with a pending message, oldest first.
   std::vector<FiringKey> pending_keys() const;
+  size_t waiting_count() const { return waiting_.size(); }
   size_t pending_count() const { return pending_.size(); }
   // The size of all records that put() has stored, as a measure of work.
   uint64_t written_bytes() const { return written_bytes_; }

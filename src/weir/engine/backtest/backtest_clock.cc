@@ -8,8 +8,8 @@
 
 namespace weir::engine {
 
-void BacktestClock::add_partition(size_t source, PartitionIndex partition, Offset end) {
-  unfinished_[{source, partition.value()}].end = end;
+void BacktestClock::add_partition(size_t source, PartitionIndex partition, Offset end, bool is_read_first) {
+  unfinished_[{source, partition.value()}] = {.end = end, .is_read_first = is_read_first};
 }
 
 void BacktestClock::observe_writes(const streams::SourceDefinition& definition, const columnar::Batch& rows) {
@@ -51,6 +51,7 @@ BacktestClock::Time BacktestClock::watermark(const std::vector<streams::Position
     const auto found = unfinished_.find({position.source, position.partition.value()});
     if (found != unfinished_.end() && position.next >= found->second.end) unfinished_.erase(found);
   }
+  if (std::ranges::any_of(unfinished_, [](const auto& one) { return one.second.is_read_first; })) return streams::kNoTime;
   Time time = newest_;
   for (const auto& [partition, state] : unfinished_)
     time = std::min(time, streams::shifted_time(state.times.time(idle_timeout_us_ * 1us, now_), -state.delay_us));

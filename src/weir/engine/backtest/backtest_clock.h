@@ -25,7 +25,8 @@ class BacktestClock {
   explicit BacktestClock(Time now) : now_(now) {}
 
   // Declares a partition that has records before the offset `end`. It holds back event time until they have been read.
-  void add_partition(size_t source, PartitionIndex partition, Offset end);
+  // With `is_read_first`, event time does not even begin before that.
+  void add_partition(size_t source, PartitionIndex partition, Offset end, bool is_read_first);
   // Records when `rows` were written, before their timestamps are replaced.
   void observe_writes(const streams::SourceDefinition& definition, const columnar::Batch& rows);
   // Accounts for `rows` of `definition`, and returns those whose event time is before `until`.
@@ -43,6 +44,7 @@ class BacktestClock {
  private:
   struct Unfinished {
     Offset end;
+    bool is_read_first = false;
     int64_t delay_us = 0;
     streams::PartitionWatermark times = streams::PartitionWatermark();
   };

@@ -18,10 +18,13 @@
 #include "weir/engine/backtest/backtest_cuts.h"
 #include "weir/engine/backtest/backtest_report.h"
 #include "weir/engine/backtest/backtest_times.h"
+#include "weir/engine/query/query_service.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {
@@ -48,12 +51,19 @@ struct BacktestState {
         until(statement.until.value_or(INT64_MAX)),
         control(control) {
     alert.observe(report);
-    for (const std::string& input : alert.inputs())
-      sources.push_back(*std::ranges::find(dataflow.sources, input, &streams::SourceDefinition::name));
+    for (const std::string& input : alert.inputs()) {
+      const auto source = std::ranges::find(dataflow.sources, input, &streams::SourceDefinition::name);
+      if (source != dataflow.sources.end()) sources.push_back(*source);
+    }
     const std::string& zone = std::get<alert::Definition>(dataflow.definition).policy.time_zone;
     for (const streams::SourceDefinition& source : sources)
       times.emplace_back(source, *dataflow.plan(), statement.order_by, zone);
   }
+
+  size_t alert_input(const std::string& name) const {
+    return static_cast<size_t>(std::ranges::find(alert.inputs(), name) - alert.inputs().begin());
+  }
+  bool is_joined_table(size_t source) const { return alert.table_loads().contains(alert_input(sources[source].name)); }
 
   // The columns whose times replace the timestamps of the records.
   std::string order_by() const {
@@ -94,13 +104,15 @@ struct BacktestState {
     const auto found = cuts.find(source.checkpoint_topic);
     const columnar::Batch timed = found == cuts.end() ? *call.rows : found->second.at_cuts(source, *call.rows);
     clock.observe_writes(source, timed);
-    call.rows = clock.observe(call.input, source, times[call.input].apply(timed), until);
+    call.rows =
+        clock.observe(call.input, source, times[call.input].apply(timed), is_joined_table(call.input) ? INT64_MAX : until);
   }
 
   void step() {
     BacktestCall& call = running.front();
     if (!std::exchange(call.has_backtest_time, true)) apply_clock(call);
-    const streams::Step made = call.rows ? alert.change(call.input, *call.rows) : alert.finish_epoch(call.at);
+    const streams::Step made =
+        call.rows ? alert.change(alert_input(sources[call.input].name), *call.rows) : alert.finish_epoch(call.at);
     if (made == streams::Step::kDone) running.pop_front();
   }
 
@@ -133,7 +145,7 @@ struct BacktestState {
   BacktestReport report;
   BacktestClock clock;
   std::map<std::string, BacktestCuts> cuts;        // by checkpoint topic
-  std::vector<streams::SourceDefinition> sources;  // by input of the alert
+  std::vector<streams::SourceDefinition> sources;  // by input of BacktestInput
   std::vector<BacktestTimes> times;                // likewise
   columnar::TimestampUs until;
   QueryControl& control;
@@ -146,14 +158,15 @@ class BacktestInput final : public streams::Dataflow {
  public:
   explicit BacktestInput(BacktestState& state) : state_(state), is_read_(state.sources.size()) {
     for (size_t input = 0; input < is_read_.size(); ++input) {
+      const size_t alert_input = state.alert_input(inputs_.emplace_back(state.sources[input].name));
       for (size_t column = 0; column < state.sources[input].schema->fields.size(); ++column)
-        is_read_[input].push_back(state.alert.reads_column(input, column) || state.times[input].reads_column(column));
+        is_read_[input].push_back(state.alert.reads_column(alert_input, column) || state.times[input].reads_column(column));
     }
   }
 
   const std::string& name() const override { return state_.alert.name(); }
   std::string plan_text() const override { return {}; }
-  const std::vector<std::string>& inputs() const override { return state_.alert.inputs(); }
+  const std::vector<std::string>& inputs() const override { return inputs_; }
   bool reads_column(size_t input, size_t column) const override { return is_read_[input][column]; }
   streams::Step change(size_t input, const columnar::Batch& delta) override {
     state_.add({.input = input, .rows = delta});
@@ -172,6 +185,7 @@ class BacktestInput final : public streams::Dataflow {
 
  private:
   BacktestState& state_;
+  std::vector<std::string> inputs_;         // those of the alert, without views
   std::vector<std::vector<bool>> is_read_;  // by input and column
 };
 
@@ -227,6 +241,7 @@ Result<DataflowDefinition> backtest_definition(const sql::Backtest& statement, c
   DataflowDefinition dataflow = definitions.for_job(name, std::vector<std::string>());
   std::get<alert::Definition>(dataflow.definition).silences.clear();
   std::get<alert::Definition>(dataflow.definition).skips_history = false;
+  std::get<alert::Definition>(dataflow.definition).notifies_existing = true;
   if (dataflow.sources.empty()) return fail(SqlState::kFeatureNotSupported, "cannot backtest an alert that reads no topic");
   return dataflow;
 }
@@ -257,13 +272,52 @@ Task<Result<uint64_t>> inspect_backtest_source(client::Cluster* cluster, Backtes
     const client::PartitionOffset& first = lists[2][i];
     const bool has_records = first.offset != kNoOffset;
     if (has_records) {
-      state->clock.add_partition(input, first.partition, end);
+      state->clock.add_partition(input, first.partition, end, state->is_joined_table(input));
       offsets += static_cast<uint64_t>(end.value() - first.offset.value());
     }
     if (start.value() > 0 && !(source.range.since_ms && first.offset > start))
       state->report.on_deleted_records(source.topic, has_records ? first.timestamp * 1000 : INT64_MAX);
   }
   co_return offsets;
+}
+
+// A query that returns its only input unchanged.
+sql::SelectRows select_all(const std::string& view, const columnar::SchemaPtr& columns) {
+  sql::SelectRows select;
+  select.plan = sql::leaf(streams::PlanNode::Kind::kView, view, columns);
+  for (const columnar::Field& field : columns->fields) select.names.push_back(field.name);
+  return select;
+}
+
+// Gives the alert the current rows of a view, as its first epoch does.
+Task<Result<void>> feed_start_view(QueryService* service, RequestPtr request, const streams::ViewLayout* view,
+                                   BacktestState* state) {
+  const PreparedQueries queries{.statements = {}, .topics = {}, .caller = request->caller, .request = request};
+  const sql::SelectRows select = select_all(view->name, view->schema);
+  const auto add = [&](const columnar::Batch& rows) -> Result<size_t> {
+    WEIR_CHECK(streams::catch_spill_failure([&] { (void)state->alert.change(state->alert_input(view->name), rows); }));
+    return streams::memory_bytes(rows);
+  };
+  WEIR_CO_CHECK(co_await service->stream_rows(&select, &queries, &state->control, add, false));
+  co_return Result<void>();
+}
+
+// Returns whether any record can cause a firing. The topics of a new alert need not exist yet.
+Task<Result<bool>> inspect_start_sources(client::Cluster* cluster, BacktestState* state, client::Patience patience) {
+  bool has_records = false;
+  std::string missing;
+  for (size_t input = 0; input < state->sources.size(); ++input) {
+    const std::string& topic = state->sources[input].topic;
+    WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
+    if (existing.empty()) {
+      missing = state->sources[input].name;
+      continue;
+    }
+    WEIR_CO_TRY(const uint64_t retained, co_await inspect_backtest_source(cluster, state, input, patience));
+    has_records = has_records || (retained > 0 && !state->is_joined_table(input));
+  }
+  if (!has_records || missing.empty()) co_return has_records;
+  co_return fail(SqlState::kObjectNotInPrerequisiteState, fmt::format("the topic of \"{}\" does not exist yet", missing));
 }
 
 // Whether `plan` reads `table` other than in a lookup, whose versions must keep their times.
@@ -356,6 +410,39 @@ Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statemen
   for (const columnar::Batch& rows : batches) query->feed(0, rows);
   permit->reset();
   co_return co_await query->finish();
+}
+
+Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* dataflow, QueryService* queries, RequestPtr request,
+                                                QueryControl* control) {
+  WEIR_CO_TRY(const auto permit, co_await context_.query_pool.replays().acquire(
+                                     &context_.env.executor, request->caller.principal.text(), control->token()));
+  sql::Backtest statement;
+  statement.order_by = "_timestamp";
+  statement.now = context_.env.clock.wall_ms() * 1000;
+  statement.columns = dataflow->plan()->schema;
+  StartCount count;
+  const auto state = std::make_unique<BacktestState>(*dataflow, statement, true, *control);
+  state->alert.observe(count);
+  state->alert.miss_old_firings();
+  const client::Patience patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
+  WEIR_CO_TRY(const bool has_input, co_await inspect_start_sources(&context_.cluster, state.get(), patience));
+  for (const streams::ViewLayout& view : dataflow->views)
+    WEIR_CO_CHECK(co_await feed_start_view(queries, request, &view, state.get()));
+  if (state->sources.empty()) state->add({.at = state->next_epoch(statement.now), .has_backtest_time = true});
+  if (has_input) {
+    const sql::SelectRows select = select_all(dataflow->name, statement.columns);
+    QueryRun query(context_.env, select, *control, {});
+    WEIR_CO_CHECK(co_await read_backtest_cuts(&context_.cluster, state.get(), dataflow->plan(), patience));
+    WEIR_CO_CHECK(co_await replay_backtest_records(&context_, &query, state.get()));
+  }
+  // The event time of a new alert continues from the newest record. A skipped history ends once the sources are idle.
+  const bool skips_history = std::get<alert::Definition>(dataflow->definition).skips_history;
+  const int64_t idle_max_us = skips_history ? alert::AlertClock::kIdleMinUs : 0;
+  for (int64_t idle_us = 0; state->clock.has_records() && idle_us <= idle_max_us; idle_us += alert::kTickUs)
+    state->add({.at = state->next_epoch(alert::tick_of(state->clock.newest()) + idle_us), .has_backtest_time = true});
+  WEIR_CO_CHECK(co_await state->compute());
+  count.waiting = state->alert.firing_store().waiting_count();
+  co_return count;
 }
 
 }  // namespace weir::engine

@@ -126,7 +126,9 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
       .text = made.object->text,
       .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit, made.time_zone,
                  made.withdraws_on_resolve, made.reminder_us},
-      .skips_history = made.skips_history,
+      .skips_history = made.skips_history && made.notifies_existing,
+      .notifies_existing = made.notifies_existing,
+      .backdates_table_loads = made.backdates_table_loads,
   };
   for (const sql::CreateAlert::Notification& notification : made.notifications) {
     alert::Notification& added = definition.notifications.emplace_back();

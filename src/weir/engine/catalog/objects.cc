@@ -133,6 +133,7 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
   }
   if (auto* const alert = std::get_if<alert::Definition>(&dataflow.definition); alert != nullptr) {
     if (entry.since_us > 0) alert->notify_from_us = entry.since_us;
+    alert->built_us = entry.history.built_us;
     alert->silences = entry.silences;
     alert->withdrawals = entry.withdrawals;
     alert->message_tag = entry.message_tag;

@@ -91,6 +91,16 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before, std
   return {};
 }
 
+std::vector<DataflowDefinition> new_notifying_alerts(const ChangePlan& plan) {
+  std::vector<DataflowDefinition> alerts;
+  for (const ObjectChange& change : plan.changes) {
+    const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
+    if (change.action != ObjectChange::Action::kCreated || dataflow == nullptr || !dataflow->is_alert()) continue;
+    if (!std::get<alert::Definition>(dataflow->definition).notifications.empty()) alerts.push_back(*dataflow);
+  }
+  return alerts;
+}
+
 // The caller has been authorized to replace the object, so the error reveals nothing.
 Result<void> check_replaced_version(const std::string& version, const std::vector<sql::Prepared>& prepared,
                                     const Objects& before) {
@@ -321,6 +331,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(deployment_->check(change));
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
+  if (options.new_alerts != nullptr) *options.new_alerts = new_notifying_alerts(*plan);
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warnings));
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));

@@ -57,6 +57,8 @@ class QueryService final : private SelectRunner {
   // Null unless `queries` is one query that may run on the shard of its session.
   std::shared_ptr<const DirectRead> direct_read(const PreparedQueries& queries) { return served_.direct_read(queries); }
 
+  Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
+                                     Consumer consume, bool is_fast) override;
   TableWriter& writer() { return writer_; }
 
   // Ends all queries.
@@ -78,8 +80,6 @@ class QueryService final : private SelectRunner {
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
   // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
-  Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
-                                     Consumer consume, bool is_fast) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,

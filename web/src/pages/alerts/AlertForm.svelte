@@ -19,6 +19,7 @@
   import CurrentMatches from './CurrentMatches.svelte';
   import PanelFields from './PanelFields.svelte';
   import ReceiverFields from './ReceiverFields.svelte';
+  import StartFields from './StartFields.svelte';
   import TestDialog from './TestDialog.svelte';
   import TestResults from './TestResults.svelte';
   import TimeZoneField from './TimeZoneField.svelte';
@@ -179,7 +180,13 @@
       <TimeZoneField bind:options={alert.options} />
     </section>
     <TimingFields bind:alert {columns} has_key={mode === 'sql'} />
-    {#if starts_now}<CurrentMatches {alert} is_new={stored == null} {reads_only_views} />{/if}
+    {#if alert.notifications.length}
+      <StartFields bind:options={alert.options} statement={stored == null && !incomplete && columns.length ? statement : null} />
+    {/if}
+    {#if starts_now && alert.options.notify_existing !== 'false'}<CurrentMatches
+        {alert}
+        is_new={stored == null}
+        {reads_only_views} />{/if}
     {#if error != null}<SqlError {error} />{/if}
     <EditConflict {replacement} />
     <div class="row">

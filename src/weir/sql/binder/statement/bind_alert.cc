@@ -228,6 +228,11 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
       alert.time_zone = zone.name();
     } else if (name == "query_time_zone") {
       WEIR_TRY(query_zone, bind_alert_time_zone(text, option.value));
+    } else if (name == "notify_existing") {
+      alert.notifies_existing = option.value.text == "true";
+      if (!alert.notifies_existing && option.value.text != "false")
+        return text.error_at(option.value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"notify_existing\"",
+                             "supported values: true, false");
     } else if (name == "history") {
       alert.skips_history = option.value.text == "skip";
       if (!alert.skips_history && option.value.text != "fire")
@@ -236,7 +241,7 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
     } else {
       return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
                            suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history",
-                                                "on_resolve", "remind_every", "kind"}));
+                                                "notify_existing", "on_resolve", "remind_every", "kind"}));
     }
   }
   return others;
@@ -260,6 +265,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   }
   columnar::ZoneContext zone = columnar::TimeZoneScope::current();
   WEIR_TRY(const std::vector<Option> state_options, bind_alert_options(text, statement.options, alert, zone.zone));
+  if (!context.catalog.rules().has_notify_existing &&
+      std::ranges::any_of(statement.options, [](const Option& option) { return option.name.text == "notify_existing"; }))
+    return text.error_at(statement.name.at, SqlState::kFeatureNotSupported, "notify_existing requires all nodes to be upgraded");
   std::optional<columnar::TimeZoneScope> zone_scope;
   if (!zone.zone.is_utc()) zone_scope.emplace(zone);
   QueryPlanner planner(text, context.catalog);
@@ -287,6 +295,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   alert.plan = object->physical_plan;
   if (statement.key && context.catalog.rules().tracks_alert_rows) alert.row_key = alert_row_key(alert, query);
+  alert.backdates_table_loads = context.catalog.rules().backdates_table_loads;
   WEIR_CHECK(bind_notification_policy(text, statement, *object, alert));
   alert.object = std::move(object);
   return Prepared{"CREATE ALERT", std::move(alert)};

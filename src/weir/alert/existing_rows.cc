@@ -1,0 +1,58 @@
+#include "weir/alert/existing_rows.h"
+
+#include <algorithm>
+#include <string>
+
+#include "weir/alert/metadata_table.h"
+
+namespace weir::alert {
+namespace {
+
+constexpr std::string_view kExistingBeforeKey = "existing before";
+constexpr std::string_view kCaughtUpTickKey = "caught up";
+constexpr std::string_view kSnapshotTicksKey = "snapshot ticks";
+// Each edit adds one, which matters until the delay of its rows has expired.
+constexpr size_t kSnapshotTicksMax = 100;
+
+}  // namespace
+
+void ExistingRows::inherit(const ExistingRows& predecessor) {
+  for (const std::string_view key : {kExistingBeforeKey, kSnapshotTicksKey}) {
+    if (const auto value = predecessor.metadata_.find(key)) metadata_.put(key, *value);
+  }
+}
+
+std::optional<TimestampUs> ExistingRows::start(bool has_ticked, TimestampUs now) {
+  const std::optional<TimestampUs> stored = find_metadata(metadata_, kExistingBeforeKey);
+  if (definition_.notifies_existing) {
+    if (stored) metadata_.erase(kExistingBeforeKey);
+    return std::nullopt;
+  }
+  if (stored) return stored;
+  const TimestampUs time = has_ticked || definition_.built_us == 0 ? now : definition_.built_us;
+  put_metadata(metadata_, kExistingBeforeKey, time);
+  return time;
+}
+
+void ExistingRows::on_snapshot(TimestampUs tick) {
+  if (definition_.notifies_existing) return;
+  std::string ticks;
+  append_time(ticks, tick);
+  ticks += metadata_.find(kSnapshotTicksKey).value_or("").substr(0, (kSnapshotTicksMax - 1) * kTimeBytes);
+  metadata_.put(kSnapshotTicksKey, ticks);
+}
+
+void ExistingRows::on_tick_without_records(TimestampUs tick, const streams::Frontier& at) {
+  if (definition_.notifies_existing || find_metadata(metadata_, kCaughtUpTickKey)) return;
+  if (std::ranges::all_of(at.inputs, &streams::Watermark::is_at_end)) put_metadata(metadata_, kCaughtUpTickKey, tick);
+}
+
+bool ExistingRows::contains(TimestampUs appeared, bool is_live) const {
+  if (is_live && appeared >= find_metadata(metadata_, kCaughtUpTickKey).value_or(INT64_MAX)) return false;
+  for (std::string_view ticks = metadata_.find(kSnapshotTicksKey).value_or(""); !ticks.empty(); ticks.remove_prefix(kTimeBytes)) {
+    if (time_of(ticks) == appeared) return true;
+  }
+  return appeared <= find_metadata(metadata_, kExistingBeforeKey).value_or(streams::kNoTime);
+}
+
+}  // namespace weir::alert

@@ -1,0 +1,56 @@
+// Moves the initial load of a joined table to an alert's first tick, so that a table that is younger than the events does not
+// give them its own date (docs/alerts.md, "Joined tables").
+//
+// Owner: AlertDataflow. Performs no I/O.
+//
+// Invariants:
+// - Only a table that yields no result row without an event is moved.
+// - The end of a load is fixed in the first tick, and edits inherit it.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/alert/cut_rows.h"
+#include "weir/alert/definition.h"
+#include "weir/alert/tick_rows.h"
+#include "weir/streams/frontier.h"
+
+namespace weir::alert {
+
+class TableLoads {
+ public:
+  // The arguments must outlive this object.
+  TableLoads(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& metadata);
+
+  // Whether the load of this input can be moved.
+  bool contains(size_t input) const;
+  // For a predecessor that has had its first tick.
+  void inherit(const TableLoads& predecessor);
+
+  // These two are called only before the first tick.
+  void observe(size_t input, const columnar::Batch& rows);
+  // Whether event time must wait, because a load is expected or has not been read completely.
+  bool holds_time(const streams::Frontier& at);
+
+  void on_first_tick();
+  // Removes a chunk of the loads from the buffers. It may have no rows. Returns nullopt when none are left.
+  std::optional<TickRows::Chunk> take(TickRows& rows, CutRows& cut_rows);
+
+ private:
+  struct JoinedTable {
+    size_t input;
+    bool is_required;  // no event passes the joins while it is empty
+  };
+  std::string key_of(std::string_view prefix, size_t input) const { return std::string(prefix) + inputs_[input].topic; }
+  bool has_event_before(TimestampUs time) const;
+  bool is_loading(const JoinedTable& table, const streams::Frontier& at, TimestampUs since) const;
+
+  const std::vector<streams::SourceDefinition>& inputs_;
+  streams::Table& metadata_;
+  std::vector<JoinedTable> tables_;
+  std::vector<TickRows::Range> remaining_;  // during the first tick
+};
+
+}  // namespace weir::alert
