@@ -293,8 +293,8 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
 void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
   if (definition_.skips_history && until_ == streams::kNoTime) inheritance_.begin_replay(floor_tick(at.now));
-  const TimestampUs time = clock_.advance(at);
   if (tick_ == streams::kNoTime && loads_.holds_time(at)) return;
+  const TimestampUs time = clock_.advance(at);
   if (time != streams::kNoTime) until_ = std::max(until_, floor_tick(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
   // All records have been read. The predecessor's time is later only because it advanced while the sources were idle.

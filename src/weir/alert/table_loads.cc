@@ -31,8 +31,9 @@ bool is_event_source(const streams::SourceDefinition& input) {
 // How the inputs contribute to the result of one step.
 struct InputRoles {
   bool has_events = false;
-  std::set<size_t> unjoined;   // tables that yield rows without an event
-  std::set<size_t> looked_up;  // tables whose versions must keep their times
+  bool has_constant_row = false;  // it may have a row without any input, such as a count of 0
+  std::set<size_t> unjoined;      // tables that yield rows without an event
+  std::set<size_t> looked_up;     // tables whose versions must keep their times
   std::set<size_t> required;
 };
 
@@ -44,12 +45,15 @@ const InputRoles& input_roles(const streams::PlanNode& step, const std::vector<s
     roles.has_events = is_event_source(*leaf);
     if (!roles.has_events) roles.required = roles.unjoined = {static_cast<size_t>(leaf - inputs.begin())};
   }
+  roles.has_constant_row =
+      step.inputs.empty() ? step.name.empty() : step.kind == streams::PlanNode::Kind::kGroup && step.columns.empty();
   const bool is_join = step.kind == streams::PlanNode::Kind::kJoin;
   for (size_t side = 0; side < step.inputs.size(); ++side) {
     InputRoles below = input_roles(*step.inputs[side], inputs, known);
     const bool is_preserved = side == 0 ? step.keeps_left : step.keeps_right;
     const bool is_optional = side == 0 ? step.keeps_right : step.keeps_left;
     roles.has_events = roles.has_events || below.has_events;
+    roles.has_constant_row = roles.has_constant_row || below.has_constant_row;
     roles.looked_up.merge(below.looked_up);
     if (step.temporal) roles.looked_up.merge(below.unjoined);
     if (!is_join || is_preserved || !input_roles(*step.inputs[1 - side], inputs, known).has_events)
@@ -77,6 +81,7 @@ TableLoads::TableLoads(const Definition& definition, const std::vector<streams::
   }
   if (splits_cuts)
     std::erase_if(tables_, [&](const JoinedTable& table) { return !inputs[table.input].checkpoint_topic.empty(); });
+  needs_events_ = !tables_.empty() && roles.unjoined.empty() && roles.looked_up.empty() && !roles.has_constant_row;
 }
 
 bool TableLoads::contains(size_t input) const { return std::ranges::count(tables_, input, &JoinedTable::input) > 0; }
@@ -111,7 +116,9 @@ bool TableLoads::has_event_before(TimestampUs time) const {
 }
 
 bool TableLoads::holds_time(const streams::Frontier& at) {
-  if (at.inputs.size() != inputs_.size() || !has_event_before(at.now - kLoadLagMinUs)) return false;
+  if (at.inputs.size() != inputs_.size()) return false;  // a backtest reads the tables first
+  if (needs_events_ && !find_metadata(metadata_, kFirstEventKey)) return true;
+  if (!has_event_before(at.now - kLoadLagMinUs)) return false;
   if (!find_metadata(metadata_, kLoadWaitKey)) put_metadata(metadata_, kLoadWaitKey, at.now);
   const TimestampUs since = *find_metadata(metadata_, kLoadWaitKey);
   return std::ranges::any_of(tables_, [&](const JoinedTable& table) { return is_loading(table, at, since); });

@@ -31,7 +31,7 @@ class TableLoads {
 
   // These two are called only before the first tick.
   void observe(size_t input, const columnar::Batch& rows);
-  // Whether event time must wait, because a load is expected or has not been read completely.
+  // Whether event time must wait, for the first event or for the rest of a load.
   bool holds_time(const streams::Frontier& at);
 
   void on_first_tick();
@@ -50,6 +50,7 @@ class TableLoads {
   const std::vector<streams::SourceDefinition>& inputs_;
   streams::Table& metadata_;
   std::vector<JoinedTable> tables_;
+  bool needs_events_ = false;               // the result is empty before the first event
   std::vector<TickRows::Range> remaining_;  // during the first tick
 };
 
