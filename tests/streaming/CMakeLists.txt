@@ -24,6 +24,8 @@ foreach(name dashboards forced_drop functions jobs manual rename resume saved_ve
 endforeach()
 weir_add_test(long_streaming_large_epochs full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_large_epochs.py)
+weir_add_test(long_streaming_alert_start full streaming ENVIRONMENT WEIR_LONG=1
+  PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_alert_start.py)
 weir_add_test(long_streaming_http_limits full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_http_limits.py)
 weir_add_test(long_streaming_patterns full streaming ENVIRONMENT WEIR_LONG=1 WEIR_SHARED_SQL=1

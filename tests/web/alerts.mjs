@@ -61,6 +61,22 @@ describe('alerts and inbox', () => {
     await check_page(page, 'alerts');
   });
 
+  // Fails if the form hides the messages that saving sends, or its way to avoid them is not stored.
+  test('the messages at the start', async () => {
+    await node.sql('CREATE TABLE guests (id int PRIMARY KEY)');
+    await node.sql('INSERT INTO guests VALUES (1), (2)');
+    const page = await fixture.page('/alerts/new#' + encodeURIComponent('SELECT id FROM guests'));
+    await fill(page, 'Name', 'welcome');
+    await fill(page, 'To', 'ops@plant.example');
+    await shows(page, /would send 2 messages at once/);
+    await fill(page, 'Notify only new rows', true);
+    await click(page, 'Create alert');
+    await shows(page, /missed/);
+    await click(page, 'Edit');
+    await shows(page, /Nothing is sent for rows that exist already/);
+    await node.sql('DROP ALERT welcome');
+  });
+
   // Fails if a template or a preset writes a statement that the node rejects, or a link can add a statement.
   test('templates, presets and links', async () => {
     const page = await fixture.page('/alerts/new#' + encodeURIComponent("SELECT ';' FROM readings; DROP SOURCE readings"));

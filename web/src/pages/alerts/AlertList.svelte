@@ -109,8 +109,8 @@
       {#key rule}<AlertActions name={rule} {alerts} />{/key}
       {#if firings?.[0]?.state === 'missed'}
         <p class="hint">
-          The latest firings were not sent, because their events are more than an hour old. The alert sends for new events. A
-          backtest shows what the old ones would have sent.
+          The latest firings were not sent, because their events are more than an hour old or precede the alert. It sends for new
+          events. A backtest shows what the old ones would have sent.
         </p>
       {/if}
       <ResourceError resource={list.resource} what="The firings" />
