@@ -146,12 +146,16 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
   Outbox& outbox = worker->alert.outbox();
   streams::Job& job = worker->job;
   SendOutcome outcome{.kind = Kind::kRetry, .scope = FailureScope::kServer};
-  if (!message.is_email || self->has_relay_) {
+  bool is_wanted = outbox.is_wanted(attempt.ref);
+  if (is_wanted && (!message.is_email || self->has_relay_)) {
     outbox.set_sending(attempt.ref, true);
     const runtime::StopToken drain = worker->drain.token();
-    if (co_await streams::make_epoch_durable(&self->env_.executor, &job, streams::next_epoch_of(job), Deadline::never(), drain))
-      outcome = co_await self->sender_.send(std::move(message), worker->stop.token(), {&job, drain});
-  } else if (worker->requires_relay) {
+    const auto marked =
+        co_await streams::make_epoch_durable(&self->env_.executor, &job, streams::next_epoch_of(job), Deadline::never(), drain);
+    is_wanted = outbox.is_wanted(attempt.ref);
+    if (!is_wanted) outbox.set_sending(attempt.ref, false);
+    if (marked && is_wanted) outcome = co_await self->sender_.send(std::move(message), worker->stop.token(), {&job, drain});
+  } else if (is_wanted && worker->requires_relay) {
     outcome.reason = kNoRelay;
     outcome.retry_time = kMailRetryTime;
     worker->waits_for_relay = true;
@@ -161,7 +165,9 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
   --worker->in_flight;
   if (streams::has_job_ended(job) || job.replica_status().is_fenced) worker->drain.request_stop();
   // An interrupted attempt is not recorded. If the receiver may have the message, its mark remains for the next run.
-  if (outcome.kind != Kind::kRetry || !worker->drain.stop_requested())
+  if (!is_wanted)
+    worker->queue.postpone(server, self->env_.executor.now());
+  else if (outcome.kind != Kind::kRetry || !worker->drain.stop_requested())
     self->record_outcome(*worker, server, outcome, attempt);
   else if (!outcome.is_in_doubt)
     outbox.set_sending(attempt.ref, false);
