@@ -277,7 +277,7 @@ Result<void> check_mail_headers(const Notification& notification, const Definiti
   const std::optional<std::string_view> url = argument_of(notification, "unsubscribe_url");
   if (!url) return {};
   const std::string sample =
-      (url->starts_with("{{") ? "https://" : "") + fill(*url, sample_values(definition, "1").all, EscapeMode::kText);
+      (url->starts_with("{{") ? "https://host/" : "") + fill(*url, sample_values(definition, "1").all, EscapeMode::kText);
   if (sample.find_first_of(" \t\r\n<>\"") != std::string::npos)
     return invalid_argument("invalid unsubscribe_url: spaces, quotes and angle brackets must be percent-encoded");
   Message mail;
