@@ -34,7 +34,7 @@ class ShopTutorialTest(PageTest, PostgresTest):
         self.open_page(page.replace("-h localhost -p 5433", f"-h 127.0.0.1 -p {node.port + 3}"), "store.sql")
         self.append_to_file()
         self.run_once("(?s)CREATE ALERT.*COPY 4")
-        self.run_once("UPDATE 1")
+        self.shell(self.next_block("sh"))
         self.run_once('"stored":1')
         self.run_until(r"ada@example.com\t10% off the tent\tsent\ndev@example.com\t10% off the kayak\tsent\n")
         self.shell(SEND_FUNCTION + self.next_block("sh"))
