@@ -24,6 +24,8 @@ class FiringRelationsTest(ClusterTest):
         node.query(USERS, ALERT % "a" + others, "INSERT INTO users VALUES (1, 'no address')")
         query = "SELECT state, completed_at IS NULL, error IS NULL, key FROM weir.deliveries ORDER BY number"
         self.shows(node, query, 'failed|f|f|{"id": 1}', 'sent|f|t|{"id": 1}', 'pending|t|f|{"id": 1}')
+        [message_id] = node.query("SELECT message_id FROM weir.deliveries WHERE state = 'sent'")
+        self.assertEqual(node.mail.messages[0]["Message-ID"], f"<{message_id}@shop.example>")
         self.assertNotRegex(str(node.query("SELECT * FROM weir.deliveries, weir.firings")), r"secret|127\.0")
         node.query("ALTER ALERT a WITHDRAW")
         self.shows(node, "SELECT state FROM weir.deliveries ORDER BY number", "failed", "sent", "withdrawn")
@@ -79,6 +81,7 @@ class FiringRelationsTest(ClusterTest):
     def test_every_member(self):
         """Property: a process that does not run the alert follows its firings too, and finds an old one by its key."""
         group = self.start_group(self.start_node(), USERS + "; CREATE ALERT a AS SELECT id, email FROM users KEY (id, email)", 2)
+        self.shows(group[0], "SELECT count(*) FROM users", "0")
         for last in (300, 600):
             group[0].query(f"INSERT INTO users SELECT n, 'x' FROM generate_series({last - 299}, {last}) AS n")
             for member in group.running():
