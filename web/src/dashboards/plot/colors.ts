@@ -6,7 +6,7 @@ export interface Style {
 }
 
 const kColors = 25;
-const kDashes = [[], [6, 3], [2, 2], [10, 3, 2, 3], [1, 3]];
+const kDashes = [[], [6, 3], [2, 2], [10, 3, 2, 3], [14, 4]];
 // src/weir/sql/binder/options/panel_options.cc has the same names.
 const kNamed = new Map(
   Object.entries({ teal: 1, purple: 3, green: 6, blue: 7, pink: 8, gray: 9, orange: 10, red: 11, yellow: 12, brown: 13 }),

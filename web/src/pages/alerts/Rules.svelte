@@ -41,7 +41,7 @@
         {@const name = String(rule.name)}
         <tr class="pick" class:on={name === selected} onclick={() => choose(name)}>
           <td class="pad"><button class="l m" aria-current={name === selected || undefined}>{name}</button></td>
-          <td class="opt muted">{active.kind_of(name)}</td>
+          <td class="opt">{active.kind_of(name)}</td>
           <td class="opt w">{fires_when(String(rule.text ?? ''))}</td>
           <td class="opt w">{rule.notifications ?? 'no receiver'}</td>
           <td class="n">{count(rule.sent_today)}</td>

@@ -1,4 +1,4 @@
-// Describes when a rule fires, using the comment above its statement or, without one, its condition.
+// Describes when a rule fires, using the comment above its statement or, without one, its condition or its input.
 const kClauses = /^(?:having|where|group|key|delay|cooldown|notify|order|limit|union)\b/i;
 
 // The text of the clause that begins with `word`, inside `level` pairs of parentheses.
@@ -9,9 +9,10 @@ const clause = (text: string, word: string, level = 0): string | null => {
     if (text[i] === '(') ++depth;
     else if (text[i] === ')') --depth;
     if (from >= 0 && depth < level) return text.slice(from, i);
-    if (depth !== level || /\w/.test(text[i - 1] ?? ' ') || !kClauses.test(text.slice(i, i + 10))) continue;
-    if (from >= 0) return text.slice(from, i);
-    if (text.slice(i, i + word.length).toLowerCase() === word) from = i + word.length;
+    if (depth !== level || /\w/.test(text[i - 1] ?? ' ')) continue;
+    const ahead = text.slice(i, i + 10);
+    if (from >= 0 && kClauses.test(ahead)) return text.slice(from, i);
+    if (from < 0 && /^\w*/.exec(ahead)![0].toLowerCase() === word) from = i + word.length;
   }
   return from >= 0 ? text.slice(from) : null;
 };
@@ -19,6 +20,7 @@ const clause = (text: string, word: string, level = 0): string | null => {
 export const fires_when = (text: string): string => {
   const comment = /^\s*((?:--[^\n]*\n\s*)+)/.exec(text)?.[1];
   const condition = clause(text, 'having') ?? clause(text, 'where') ?? clause(text, 'having', 1);
-  const words = comment ? comment.replace(/^\s*--\s*/gm, '') : (condition ?? text);
+  const input = clause(text, 'from');
+  const words = comment ? comment.replace(/^\s*--\s*/gm, '') : (condition ?? (input ? `a row appears in ${input}` : text));
   return words.replace(/\s+/g, ' ').trim();
 };

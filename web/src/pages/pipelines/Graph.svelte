@@ -92,7 +92,7 @@
 <!-- prettier-ignore -->
 <style>
   .graph { margin-bottom: var(--s5); }
-  path { fill: none; stroke: color-mix(in srgb, var(--edge) 60%, var(--bg)); }
+  path { fill: none; stroke: color-mix(in srgb, var(--edge) 75%, var(--bg)); }
   path.on { stroke: var(--water); }
   path.back { stroke-dasharray: 4 4; }
   .vertex { height: 100%; padding: 2px 2px 0 6px; border-left: 3px solid var(--plate); background: var(--hover); }
