@@ -79,10 +79,11 @@ class AlertStartTest(NodeTest):
 
         node.sql(LOAD.format("late_users"))
         produce_views(node, "late_views", ages)
-        node.sql("INSERT INTO users VALUES (9000, 'new@shop.example')")
-        self.eventually(lambda: shoppers(node, "alert_last", "waiting"), [*waiting, 9000])
-        node.sql(f"CREATE OR REPLACE ALERT alert_last {definition(delay=10)}")
-        self.eventually(lambda: outcome("alert_last"), (sorted(sent + waiting), [9000], missed))
+        if IS_LONG:
+            node.sql("INSERT INTO users VALUES (9000, 'new@shop.example')")
+            self.eventually(lambda: shoppers(node, "alert_last", "waiting"), [*waiting, 9000])
+            node.sql(f"CREATE OR REPLACE ALERT alert_last {definition(delay=10)}")
+            self.eventually(lambda: outcome("alert_last"), (sorted(sent + waiting), [9000], missed))
         for alert in ("table_last", "views_last"):
             self.eventually(lambda alert=alert: outcome(alert), (sent, waiting, missed))
 
