@@ -10,10 +10,10 @@ import subprocess
 from pathlib import Path
 
 from support.mail import MailServer, MailSession
-from support.node import NodeTest, temporary_directory
+from support.node import IS_LONG, NodeTest, temporary_directory
 from support.waiting import Failure
 
-USERS = "CREATE TABLE users (id int, name text, link text)"
+USERS = "CREATE TABLE users (id int, name text, link text) WITH (partitions = 1, idle_timeout = '100 milliseconds')"
 WELCOME = "CREATE OR REPLACE ALERT {} AS SELECT * FROM users NOTIFY email(to => '{{{{name}}}} <u{{{{id}}}}@shop.example>'{})"
 
 
@@ -161,11 +161,12 @@ class AlertMailTest(NodeTest):
         self.start(*files, prefix="smtps://ann@").sql(WELCOME.format("welcome", ""))
         login, tag = send("sesame")
         self.assertEqual(login, (b"PLAIN", b"\0ann\0sesame"))
-        self.node.sql(WELCOME.format("welcome", "").replace("FROM users", "FROM users WHERE id >= 0"))
-        self.node.restart()
-        self.assertEqual(send("sesame")[1], tag)
+        if IS_LONG:
+            self.node.sql(WELCOME.format("welcome", "").replace("FROM users", "FROM users WHERE id >= 0"))
+            self.node.restart()
+            self.assertEqual(send("sesame")[1], tag)
         self.start(*files, "weir.smtp.auth.mechanism=xoauth2", prefix="smtps://ann@").sql(WELCOME.format("welcome", ""))
-        for token in ("first", "x" * 5000):
+        for token in ["x" * 5000, "rotated"][: 2 if IS_LONG else 1]:
             login, other_tag = send(token)
             self.assertEqual(login, (b"XOAUTH2", f"user=ann\1auth=Bearer {token}\1\1".encode()))
             self.assertNotEqual(other_tag, tag)
