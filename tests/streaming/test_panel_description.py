@@ -1,6 +1,8 @@
 """The roles of the columns of panels, and variables with several values."""
 
+import json
 import urllib.parse
+from datetime import datetime
 
 from support.node import NodeTest
 from support.waiting import Failure
@@ -108,6 +110,40 @@ class PanelDescriptionTest(NodeTest):
                 self.assertEqual(value["scale"], 2)
         result = self.preview(panel("line", "axis = 'at'", "now(), at, celsius FROM raw"), {"from": 0, "to": 1_577_836_800_000})
         self.assertEqual(sorted(row[2] for row in result["edits"][0]), ["4.0", "9.0"])
+
+    def test_overlapping_intervals(self):
+        """Property: a range has the intervals that overlap it. Fails if one is missing, or the one before it is shown."""
+        self.node.sql("INSERT INTO raw (at) VALUES ('2020-02-10Z'), ('2020-03-29 12:00Z')")
+        self.eventually(lambda: len(self.node.rows("hourly")), 6)
+        for query, end in [
+            ("t FROM hourly", "2020-02-10T01:00Z"),
+            ("at::date FROM raw", "2020-02-10T15:00Z"),
+            ("DATE '2020-02-10'", "2020-02-10T15:00Z"),
+            ("date_trunc('month', at) FROM raw WHERE at < '2020-03-01'", "2020-02-29T15:00Z"),
+            ("date_trunc('day', at, 'Europe/Berlin') FROM raw", "2020-03-29T22:00Z"),  # a day of 23 hours
+        ]:
+            ms = int(datetime.fromisoformat(end).timestamp()) * 1000
+            results = [self.preview(panel("line", "", "1, " + query), {"from": at, "to": at}) for at in (ms - 1, ms)]
+            self.assertEqual([len(result["edits"][0]) for result in results], [1, 0], query)
+
+    def test_alert_query(self):
+        """Property: the query of a panel's alert has one row per key. Fails also if a variable is replaced in a string or a
+        slice, or an invalid choice becomes SQL."""
+        columns = self.preview(panel("table", "", "room, celsius FROM raw"))["columns"]
+        sql = "SELECT room, celsius FROM raw WHERE room NOT IN (:doors, ':doors') AND (ARRAY[1])[1:doors] IS NOT NULL ORDER BY 2"
+        watched = {"kind": "table", "sql": sql, "columns": columns, "bindings": [{"name": "doors", "value": "it's"}]}
+
+        def write(choice, **changes):
+            return self.node.request("/api/panel-alert", json.dumps({"panel": watched | changes, "choice": choice}))
+
+        made = write({"comparison": "<", "value": "8.5"})
+        self.assertEqual((made["key"], sorted(self.node.query(made["query"]))), (["room"], ["hall|8.0", "lab|4.0"]))
+        for choice in {"value": "1 OR true"}, {"value": ""}, {"value": "1", "point": "latest"}:
+            self.assertIn("problem", write(choice))
+        for choice in {"comparison": "OR"}, {"column": "none"}, {"last": -1}, {"value": 1}:
+            self.assertRaisesRegex(Failure, "must be", write, choice)
+        for changes in {"kind": "pie"}, {"columns": []}, {"sql": "'"}, {"sql": ""}:
+            self.assertRaisesRegex(Failure, "must be|unterminated|no query", write, {}, **changes)
 
     def test_several_values(self):
         """Fails if a list, a single value or All selects other rows, or an invalid list is accepted."""

@@ -1,7 +1,7 @@
 // The Alerts page with its form, backtest and actions, and the Inbox.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { check_page, click, fill, shows, submit } from './check_page.mjs';
+import { check_page, click, fill, save_alert, shows, submit } from './check_page.mjs';
 import { text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 import { eventually } from './waiting.mjs';
@@ -131,6 +131,28 @@ describe('alerts and inbox', () => {
     await fill(page, 'Type full_one', 'full_one');
     await submit(page);
     assert.ok((await fixture.ask('/api/alerts')).alerts.every(({ name }) => name !== 'full_one'));
+  });
+
+  // Fails if a field does not set or clear its option, or if an option or an argument without a field is lost.
+  test('options of a mail to customers', async () => {
+    await node.sql(`CREATE ALERT offer WITH (query_time_zone = 'Asia/Tokyo', history = 'skip') AS SELECT sensor FROM readings
+      GROUP BY sensor HAVING max(celsius) > 99
+      NOTIFY email(to => 'a@plant.example'), webhook(url => 'https://hooks.example/a', escape => 'slack')`);
+    const saved = await definition('offer');
+    const page = await fixture.page('/alerts?alert=offer');
+    const edit = async (...values) => {
+      await click(page, 'Edit');
+      for (const [i, label] of ['Kind', 'Remind every', 'Withdraw unsent', 'Reply to', 'Unsubscribe URL'].entries())
+        await fill(page, label, values[i]);
+      await save_alert(page);
+      return definition('offer');
+    };
+    const added = { reply_to: 'help@plant.example', unsubscribe_url: 'https://plant.example/stop/{{sensor}}' };
+    const { options, notifications } = await edit('notification', '4 hours', true, ...Object.values(added));
+    assert.deepEqual(options, { ...saved.options, kind: 'notification', remind_every: '4 hours', on_resolve: 'withdraw' });
+    assert.deepEqual(notifications[0].arguments, { to: 'a@plant.example', ...added });
+    assert.deepEqual(await edit('incident', '', false, '', ''), saved);
+    await node.sql('DROP ALERT offer');
   });
 
   // Fails if waiting firings hide a message, a recipient or an older page is missing, HTML can run or load anything, or the page

@@ -84,6 +84,14 @@ export const fill = (page, label, value) =>
     value,
   );
 
+// Saves an edited alert, and confirms its rebuild if it needs one.
+export const save_alert = async (page) => {
+  await click(page, 'Save alert');
+  await until(page, () => document.querySelector('dialog[open]') || !document.querySelector('.alert-form'), 'it is reviewed');
+  if (await page.$('dialog[open]')) await click(page, 'Apply');
+  await until(page, () => !document.querySelector('.alert-form'), 'the alert is saved');
+};
+
 // Waits for an element in the shadow root of the SQL editor, in the open dialog if there is one, and returns it.
 export const in_editor = async (page, selector = '.cm-content') => {
   const find = (selector) => {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { check_page, click, fill, shows } from './check_page.mjs';
-import { text, until } from './fixture.mjs';
+import { check_page, click, fill, save_alert, shows } from './check_page.mjs';
+import { text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 import { eventually } from './waiting.mjs';
 
@@ -27,6 +27,7 @@ describe('alerts from panels', () => {
   // Fills in the form, and returns the statement that it would execute.
   const statement = async (fields) => {
     for (const [label, value] of Object.entries(fields)) await fill(page, label, value);
+    await until(page, () => document.querySelector('.alert-form[aria-busy=false]'), 'the query is written');
     return text(page, '[aria-label="SQL of the alert"]');
   };
   // Waits until each alert has exactly these firings.
@@ -219,6 +220,39 @@ describe('alerts from panels', () => {
     await shows(page, /does not always contain a complete interval/);
     await fill(page, 'Value', '2,5');
     await shows(page, /Enter the value as a number/);
+  });
+
+  // Fails if a panel or its alert omits the day that began before the range, if the wrong panels are marked, if Edit forgets a
+  // choice or needs the dashboard, or if it undoes a change that was made in SQL.
+  test('the current interval, and editing', async () => {
+    await node.sql(`CREATE TABLE visits (at timestamptz);
+      CREATE MATERIALIZED VIEW daily AS
+        SELECT date_bin('1 day', at, TIMESTAMPTZ '${hours_ago(2)}') AS day, count(*) AS n FROM visits GROUP BY 1;
+      CREATE DASHBOARD today WITH (time_range = '1 hour') (number 'Today' AS SELECT * FROM daily,
+        number 'Ever' AS SELECT sum(n) + 1 FROM daily, line 'Line' AS SELECT * FROM daily, bar 'Bars' AS SELECT * FROM daily,
+        table 'Days' AS SELECT day FROM daily, table 'Recent' AS SELECT day FROM daily WHERE day < :time_to)`);
+    await node.sql('INSERT INTO visits SELECT now() FROM generate_series(1, 731)');
+    await go('/dashboards/today');
+    await shows(page, /^(?![^]*(No rows|Loading))[^]*731[^]*732/);
+    assert.deepEqual(await texts(page, '.panel:has(.unranged) h2'), ['Ever', 'Days']);
+    await check_page(page, 'overlapping-interval');
+
+    await open_form('today', 2);
+    await statement({ Name: 'rush', Comparison: '>=', Value: '7431', 'Minutes of NULL': '' });
+    await click(page, 'Create alert');
+    await node.sql('DROP DASHBOARD today');
+    await click(page, 'Edit');
+    assert.match(await statement({}), /n >= 7431/);
+    const edited = await statement({ Value: '700' });
+    assert.doesNotMatch(edited, /7431|no value/);
+    await save_alert(page);
+    await expect({ rush: '731' }, ({ row }) => row.n);
+
+    await node.sql('DROP ALERT rush');
+    await node.sql(edited.replaceAll('>= 700', '>= 900'));
+    await go('/alerts/edit?alert=rush');
+    assert.match(await statement({}), /n >= 900/);
+    assert.doesNotMatch(await statement({ Query: 'SELECT day FROM daily' }), /panel =/);
   });
 
   // Fails if the backtest uses the time of the upload or the order of the file, or if saving mails the file's history.
