@@ -126,6 +126,13 @@ class PanelDescriptionTest(NodeTest):
             results = [self.preview(panel("line", "", "1, " + query), {"from": at, "to": at}) for at in (ms - 1, ms)]
             self.assertEqual([len(result["edits"][0]) for result in results], [1, 0], query)
 
+    def test_append_only(self):
+        """Fails if a view counts as append-only because a panel reads its snapshot."""
+        panels = [panel("table", "", "* FROM " + name) for name in ("events", "hourly", "fridges")]
+        self.node.sql(f"CREATE DASHBOARD d ({', '.join(panels)})")
+        found = self.node.request("/api/dashboards/d")["panels"]
+        self.assertEqual(["is_append_only" in one for one in found], [True, False, False])
+
     def test_alert_query(self):
         """Property: the query of a panel's alert has one row per key. Fails also if a variable is replaced in a string or a
         slice, or an invalid choice becomes SQL."""

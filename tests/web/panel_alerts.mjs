@@ -135,7 +135,9 @@ describe('alerts from panels', () => {
     more.push(await statement({ Name: 'silent', 'Fire when': 'absence' }));
     await go('/alerts/new');
     more.push(await statement({ Name: 'of_view', 'View, source': 'hourly', Value: '8', To: 'ops@plant.example' }));
+    more.push(await statement({ Name: 'any_site', site: false }));
     await node.sql(more.join('\n'));
+    await expect({ any_site: 'fish,milk' }, ({ row }) => row.fridge);
     await expect({ recent: '', ever: 'fish,milk', silent: 'fish,milk', of_view: 'fish,fish,milk,milk' }, ({ row }) => row.fridge);
   });
 
@@ -247,6 +249,7 @@ describe('alerts from panels', () => {
     assert.doesNotMatch(edited, /7431|no value/);
     await save_alert(page);
     await expect({ rush: '731' }, ({ row }) => row.n);
+    await shows(page, /rush\s+incident\s+n >= 700\s/i);
 
     await node.sql('DROP ALERT rush');
     await node.sql(edited.replaceAll('>= 700', '>= 900'));

@@ -76,6 +76,7 @@ export const horizontal_axis = (data: ChartData, range: TimeRange | null, box: B
   let [from, to] = is_time && range ? [range.from, range.to] : [data.x[0] ?? 0, data.x.at(-1) ?? 0];
   // The point of an interval that overlaps the range can be outside of it.
   [from, to] = [Math.min(from, data.x[0] ?? from), Math.max(to, data.x.at(-1) ?? to)];
+  if (range && from < range.from && data.x.length === 1) from -= (to - from) / 20; // the edge would cut a single dot
   if (banded || data.axis === 'label' || from === to)
     [from, to] = [Math.min(from, (data.x[0] ?? from) - step / 2), Math.max(to, (data.x.at(-1) ?? to) + step / 2)];
   const width = box.right - box.left;

@@ -131,7 +131,10 @@ const threshold = (condition: Condition, columns: Column[]): Query | null => {
   // With several rows for a key, each new value would be a row with its own delay.
   const worst = quoted(column) + (comparison.startsWith('<') ? '' : ' DESC');
   const is_coarse = series.some((name) => !key.includes(name));
-  return { query: is_coarse ? latest_rows('*', `(${query}) AS matching`, key, worst) : query, key: key.length ? key : [whole] };
+  return {
+    query: is_coarse ? `WITH matching AS (${query})\n  ${latest_rows('*', 'matching', key, worst)}` : query,
+    key: key.length ? key : [whole],
+  };
 };
 
 const absence = ({ relation, key, time, minutes }: Condition, columns: Column[]): Query | null => {

@@ -19,7 +19,8 @@ const clause = (text: string, word: string, level = 0): string | null => {
 
 export const fires_when = (text: string): string => {
   const comment = /^\s*((?:--[^\n]*\n\s*)+)/.exec(text)?.[1];
-  const condition = clause(text, 'having') ?? clause(text, 'where') ?? clause(text, 'having', 1);
+  const step = /\bmatching AS \([^]*/.exec(text)?.[0] ?? ''; // has the condition in a query from the form
+  const condition = clause(text, 'having') ?? clause(text, 'where') ?? clause(step, 'where', 1) ?? clause(text, 'having', 1);
   const input = clause(text, 'from');
   const words = comment ? comment.replace(/^\s*--\s*/gm, '') : (condition ?? (input ? `a row appears in ${input}` : text));
   return words.replace(/\s+/g, ' ').trim();

@@ -20,7 +20,6 @@
 #include "weir/sql/session_time_zone.h"
 #include "weir/sql/system_views.h"
 #include "weir/sql/user_function.h"
-#include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
 namespace {
@@ -72,7 +71,7 @@ Result<PreparedPanel> add_dashboard_query(const StatementContext& context, const
   query.uses_time_range = panel.is_filtered;
   query.reads_topics = has_source_leaf(*rows.plan);
   note_query_inputs(context.catalog, panel.statement.reads, query);
-  query.is_append_only = !query.reads_clock && streams::properties_of(*rows.plan).is_append_only;
+  query.is_append_only = !query.reads_clock && is_append_only(*panel.logical_plan, context.catalog);
   dashboard.queries.push_back(std::move(query));
   return panel;
 }
