@@ -127,7 +127,7 @@ describe('pipelines', () => {
       CREATE SOURCE retries (room text, celsius int) WITH (topic = 'retries', format = 'json');
       CREATE SINK back AS SELECT * FROM retries WITH (topic = 'boiler')`);
     const page = await fixture.page('/pipelines');
-    await shows(page, /The graph is shown for up to 80/);
+    await shows(page, /The graph is shown for up to 120/);
     await fill(page, 'Filter', 'again');
     await click(page, 'again');
     await until(page, () => document.querySelectorAll('.graph path.back').length === 1, 'one edge closes the cycle');

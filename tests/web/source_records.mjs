@@ -70,6 +70,7 @@ describe('source records', () => {
     await select('Cities');
     await click(page, 'shops (1)');
     await shows(page, /1 record in shops, used 3 times/);
+    await check_page(page, 'source-tabs');
     await close();
     await select('Target');
     await shows(page, /cannot be determined: the value is not computed from a topic/);

@@ -25,6 +25,8 @@ const kGroups = [
   [40, 'dashboards'],
   [6, 'source_records'],
   [12, 'charts'],
+  [5, 'legibility'],
+  [4, 'notifications'],
   [23, 'alerts'],
   [18, 'panel_alerts'],
   [27, 'topics'],
