@@ -21,6 +21,7 @@ const kGroups = [
   [22, 'cluster'],
   [5, 'jobs'],
   [8, 'operations'],
+  [9, 'warnings'],
   [10, 'variables'],
   [40, 'dashboards'],
   [6, 'source_records'],

@@ -78,6 +78,17 @@ std::string reason_of(const engine::ObjectStatus& object) {
   return object.job.failure->message().empty() ? object.job.failure->describe() : object.job.failure->message();
 }
 
+std::string json_of_warnings(const std::vector<engine::Warning>& warnings) {
+  codec::JsonWriter json;
+  json.begin_array();
+  for (const engine::Warning& one : warnings) {
+    if (one.acknowledgement) continue;
+    json.begin_object().field("id", one.id).field("title", one.title).field("details", one.details).field("remedy", one.remedy);
+    json.field("object", null_if_empty(one.object)).field("acknowledgeable", one.is_acknowledgeable()).end_object();
+  }
+  return json.end_array().take();
+}
+
 std::string json_of_connector(const connect::Status& status) {
   const auto known = [](int64_t number) { return number < 0 ? std::nullopt : std::optional(number); };
   codec::JsonWriter json;

@@ -41,6 +41,8 @@ std::string json_of_row(const std::vector<std::pair<std::string, columnar::Value
 std::string_view state_of(const engine::ObjectStatus& object);
 std::string reason_of(const engine::ObjectStatus& object);
 std::string json_of_connector(const connect::Status& status);
+// An array of the warnings that are not acknowledged.
+std::string json_of_warnings(const std::vector<engine::Warning>& warnings);
 
 // The rows of the ~firings list.
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings);

@@ -4,6 +4,8 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/codec/json_writer.h"
+#include "weir/engine/complete_results.h"
+#include "weir/engine/request.h"
 #include "weir/http/text.h"
 #include "weir/sql/statement_effects.h"
 
@@ -45,6 +47,17 @@ Task<Result<void>> check_read_only(EngineAccess* engine, const http::Request* re
   const auto check = [&] { checked = sql::require_read_only(sql); };
   if (is_read_only) WEIR_CO_CHECK(co_await engine->compute(sql.size(), check, request->gone));
   co_return checked;
+}
+
+Result<bool> requires_complete_results(const http::Request& request) {
+  return boolean_parameter(request, engine::kRequireCompleteResults);
+}
+
+Result<void> apply_setting_parameters(const http::Request& request, const RegisteredStatement& statement) {
+  WEIR_TRY(const bool is_required, requires_complete_results(request));
+  if (is_required && statement.request() != nullptr)
+    statement.request()->session.settings.emplace(engine::kRequireCompleteResults, "on");
+  return {};
 }
 
 std::string changes_json(const std::vector<engine::StatementResult>& results, bool is_dry_run) {

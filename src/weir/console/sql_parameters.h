@@ -16,6 +16,11 @@ Result<engine::ExecuteOptions> execute_options_of(const http::Request& request);
 // If the request has `read_only=true`, checks `sql` with sql::require_read_only() and propagates its errors.
 Task<Result<void>> check_read_only(EngineAccess* engine, const http::Request* request, std::string_view sql);
 
+// The parameter `weir.require_complete_results`. Errors: kInvalidArgument.
+Result<bool> requires_complete_results(const http::Request& request);
+// Passes that parameter to `statement` as a session setting.
+Result<void> apply_setting_parameters(const http::Request& request, const RegisteredStatement& statement);
+
 // A JSON object with "dry_run", "unit" and "changes", where they apply.
 std::string changes_json(const std::vector<engine::StatementResult>& results, bool is_dry_run);
 

@@ -30,6 +30,8 @@ std::string result_suffix(const engine::StatementResult& result) {
   std::string json = result.rows ? "]" : "";
   if (result.rows && !result.rows->warnings.empty())
     json += ",\"warning\":" + codec::json_string(engine::warnings_text(result.rows->warnings));
+  if (result.rows && !result.rows->warnings.empty() && !result.rows->warning_objects.empty())
+    json += ",\"warning_objects\":" + json_of_warnings(result.rows->warning_objects);
   if (!result.warnings.empty()) json += ",\"warning\":" + codec::json_string(engine::warnings_text(result.warnings));
   if (!result.notices.empty()) json += ",\"notice\":" + codec::json_string(engine::warnings_text(result.notices));
   return json + '}';

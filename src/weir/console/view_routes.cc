@@ -10,6 +10,7 @@
 #include "weir/console/sql_parameters.h"
 #include "weir/console/sql_results.h"
 #include "weir/console/sql_text.h"
+#include "weir/engine/complete_results.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
@@ -25,7 +26,7 @@ Result<engine::Engine::ReadQuery> query_of(const http::Request& request) {
     } else if (name == "order") {
       const bool descending = value.starts_with('-');
       query.order.push_back({.column = value.substr(descending ? 1 : 0), .descending = descending});
-    } else {
+    } else if (name != engine::kRequireCompleteResults) {
       query.equals.emplace_back(name, value);
     }
   }
@@ -105,6 +106,7 @@ Task<http::Response> ViewRoutes::run_sql(http::Request request) {
   const Result<void> allowed = co_await check_read_only(&engine_, &request, *sql);
   if (!allowed) co_return sql_error(allowed.error());
   const std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
+  if (const Result<void> applied = apply_setting_parameters(request, *listed); !applied) co_return sql_error(applied.error());
   options->request = listed->request();
   auto results = co_await engine_.execute(std::move(*sql), *options);
   if (!results) co_return sql_error(results.error());
@@ -136,6 +138,7 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
     line.field("rows", object.kind == sql::ObjectKind::kTable ? std::nullopt : std::optional(object.rows));
     line.field("state", state_of(object));
     line.field("reason", null_if_empty(reason_of(object)));
+    if (!object.warnings.empty()) line.key("warning_objects").raw(json_of_warnings(object.warning_objects));
     if (object.connector) line.key("connector").raw(json_of_connector(*object.connector));
     if (object.dead_letters) line.field("dead_letters", *object.dead_letters);
     if (has_flow) {
@@ -157,15 +160,21 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
 Task<http::Response> ViewRoutes::rows(http::Request request) {
   const Result<engine::Engine::ReadQuery> query = query_of(request);
   if (!query) co_return http::json_error(query.error());
+  const Result<bool> is_strict = requires_complete_results(request);
+  if (!is_strict) co_return sql_error(is_strict.error());
   std::vector<Result<engine::ViewRows>> results = co_await engine_.read({*query});
   if (!results.front()) co_return http::json_error(results.front().error());
   engine::ViewRows found = std::move(*results.front());
+  const Result<void> complete = *is_strict ? engine::require_complete_result(found.warnings) : Result<void>();
+  if (!complete) co_return sql_error(complete.error());
   codec::JsonWriter json;
   json.begin_object().field("view", query->view).field("epoch", found.frontier.epoch);
   json.key("watermark").raw(json_of_watermark(found.frontier.watermark)).key("key").begin_array();
   for (const size_t column : found.key) json.value(found.schema.fields[column].name);
   json.end_array();
   if (!found.warnings.empty()) json.field("warning", engine::warnings_text(found.warnings));
+  if (!found.warnings.empty() && !found.warning_objects.empty())
+    json.key("warning_objects").raw(json_of_warnings(found.warning_objects));
   std::string begin = json.key("rows").begin_array().end_array().end_object().take();
   begin.resize(begin.size() - 2);  // RowList writes the rows and the closing "]}"
   const size_t count = found.rows.size();

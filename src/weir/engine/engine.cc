@@ -241,7 +241,8 @@ std::vector<ObjectStatus> Engine::objects() const {
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
     WarningSubject subject = state_->warnings.subject(entry.name);
-    status.warnings = view_warnings(subject, true, &status.causes);
+    status.warning_objects = warning_objects(subject, true);
+    status.warnings = open_warning_lines(status.warning_objects);
     set_flow_names(status.flow, *state_->store.objects().catalog.find(entry.name));
     status.flow.is_paused = subject.is_paused;
     status.job = std::move(subject.status);
@@ -283,9 +284,10 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
       one.redact_sources();
     std::erase_if(one.job.sources, [&](const streams::SourceTime& time) { return !visible.can_see_source(time.source); });
   }
-  std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &caller);
+  std::vector<std::vector<Warning>> warnings = co_await state.warnings.each(std::move(subjects), &caller);
   for (size_t i = 0; i < found.size(); ++i) {
-    found[i].warnings = std::move(warnings[i]);
+    found[i].warnings = open_warning_lines(warnings[i]);
+    found[i].warning_objects = std::move(warnings[i]);
     copy_warnings_to_connector(found[i]);
   }
   co_return found;

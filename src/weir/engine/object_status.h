@@ -7,7 +7,7 @@
 
 #include "weir/alert/silence.h"
 #include "weir/connect/status.h"
-#include "weir/engine/warning_cause.h"
+#include "weir/engine/warning.h"
 #include "weir/sql/object_kind.h"
 #include "weir/streams/job/job_status.h"
 
@@ -46,8 +46,8 @@ struct ObjectStatus {
   // As in JobSummary; empty if the object has no job, or the job has no owner.
   std::string job_name = {};
   std::string job_owner = {};
-  bool is_remote = false;                 // it has a job that this process does not own
-  std::vector<WarningCause> causes = {};  // of the warnings that other objects may share
+  bool is_remote = false;                     // it has a job that this process does not own
+  std::vector<Warning> warning_objects = {};  // those of `warnings`, and the acknowledged ones
 
   // Redacts the status for a user who may not see the object's inputs.
   void redact_sources() {

@@ -8,6 +8,7 @@
 
 #include "weir/columnar/batch.h"
 #include "weir/engine/object_change.h"
+#include "weir/engine/warning.h"
 #include "weir/engine/warnings.h"
 #include "weir/streams/frontier.h"
 
@@ -21,8 +22,9 @@ struct ViewRows {
   std::vector<size_t> key;
   std::vector<std::vector<columnar::Value>> rows;
   streams::Frontier frontier;
-  Warnings warnings = {};                   // why the result is incomplete
-  std::shared_ptr<const void> memory = {};  // charges the rows to the memory budget until it is released
+  Warnings warnings = {};                     // why the result is incomplete
+  std::shared_ptr<const void> memory = {};    // charges the rows to the memory budget until it is released
+  std::vector<Warning> warning_objects = {};  // of the relations that were read, including acknowledged ones
 };
 
 struct ExecuteOptions {

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/auth/digest.h"
 #include "weir/base/utf8.h"
 #include "weir/streams/job/unreadable_keys.h"
 #include "weir/streams/source_traits.h"
@@ -12,6 +13,52 @@ namespace weir::engine {
 namespace {
 
 using streams::RowIssue;
+
+constexpr size_t kWarningIdBytes = 6;
+
+struct WarningType {
+  std::string_view title;
+  std::string_view remedy;
+};
+constexpr WarningType kStoppedWarning{"Stopped", "Remove the cause, then run ALTER ... RESUME if the object does not continue."};
+constexpr WarningType kPausedWarning{"Paused", "Remove the cause, if there is one, then run ALTER ... RESUME."};
+constexpr WarningType kCatchingUpWarning{"Catching up", "Wait until the remaining records have been processed."};
+constexpr WarningType kInputWarning{"Delayed or incomplete input", "Check the inputs of the object."};
+constexpr WarningType kImportWarning{"Not shared with the cluster", "Resolve the conflict with the shared catalog."};
+constexpr WarningType kPlanWarning{"Outdated plan", "Drop and recreate the object, if its topics still have all records."};
+constexpr WarningType kStaleWarning{"Outdated rows", "Check the nodes with weir doctor, and the jobs with SHOW JOBS."};
+constexpr WarningType kConnectorWarning{"Connector status", "Check the connector with SHOW CONNECTORS."};
+constexpr WarningType kQueryWarning{"Incomplete query input", "Check the relations that the query reads."};
+
+WarningType issue_type(RowIssue::Kind kind, bool has_ttl) {
+  switch (kind) {
+    case RowIssue::Kind::kSkipped: return {"Unreadable records", "Fix the producer or the type of the column."};
+    case RowIssue::Kind::kLate:
+      return {"Late rows", has_ttl ? "Increase the interval of the source's watermark."
+                                   : "To count them, rebuild the view. To accept such rows, increase its allowed_lateness."};
+    case RowIssue::Kind::kFailed: return {"Evaluation errors", "Fix the query, or correct the rows."};
+    case RowIssue::Kind::kInputGap: return {"Gap in the input", "Recreate the object if its topics have all records."};
+    case RowIssue::Kind::kOutputGap: return {"Gap in the output", "Recreate the sink to write all rows."};
+  }
+  return {};
+}
+
+std::string warning_hash(std::string_view text) {
+  const Bytes hash = auth::digest(auth::Hash::kSha256, as_bytes(text));
+  std::string digits;
+  for (size_t i = 0; i < kWarningIdBytes; ++i) digits += fmt::format("{:02x}", static_cast<unsigned>(hash[i]));
+  return digits;
+}
+
+// `text` continues a sentence about the subject. Objects with the same text share the ID.
+Warning warning_about(const WarningSubject& subject, const WarningType& type, std::string_view text) {
+  const std::string who = subject.name.empty() ? "the query" : fmt::format("{} \"{}\"", name_of(subject.kind), subject.name);
+  return {.id = warning_hash(text),
+          .title = std::string(type.title),
+          .details = warning_line(fmt::format("{} {}", who, text)),
+          .remedy = std::string(type.remedy),
+          .object = subject.name};
+}
 
 std::string counted_noun(int64_t count, std::string_view noun) {
   return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
@@ -66,8 +113,9 @@ std::string failure_text(const Error& failure, const WarningSubject& subject, bo
   return subject.failure_mentions_pause ? "is " + reason : fmt::format("is {}: {}", state, reason);
 }
 
-WarningCause cause_of_issue(const RowIssue& issue, const WarningSubject& subject, size_t warning) {
-  WarningCause cause{.warning = warning, .count = issue.count, .is_inherited = !issue.view.empty()};
+WarningCause cause_of_issue(const RowIssue& issue, const WarningSubject& subject) {
+  WarningCause cause{.count = issue.count, .is_inherited = !issue.view.empty()};
+  cause.occurrence = warning_hash(fmt::format("{}\n{}\n{}", std::to_underlying(issue.kind), issue.location, issue.reason));
   // A location is stored with the state as text, in the format of streams::location_of().
   const size_t quote = issue.location.find('"');
   if (issue.kind == RowIssue::Kind::kInputGap) {
@@ -79,6 +127,24 @@ WarningCause cause_of_issue(const RowIssue& issue, const WarningSubject& subject
     cause.topic = cause.key.substr(0, cause.key.find('"'));
   }
   return cause;
+}
+
+Warning warning_of_issue(const RowIssue& issue, const WarningSubject& subject, bool shows_details) {
+  Warning warning = warning_about(subject, issue_type(issue.kind, subject.has_ttl), issue_text(issue, subject, shows_details));
+  warning.cause = cause_of_issue(issue, subject);
+  const WarningCause& cause = warning.cause;
+  // Without a record's offset, only the count tells occurrences apart.
+  const bool has_offset = !cause.topic.empty();
+  warning.id = warning_hash(fmt::format("{}\n{}\n{}", std::to_underlying(issue.kind), shows_details ? cause.key : "",
+                                        shows_details && has_offset ? 0 : cause.count));
+  for (const auto& [view, stored] : subject.acknowledgements) {
+    if (!view.empty() && view != issue.view) continue;
+    for (const WarningAcknowledgement& one : stored) {
+      if (one.occurrence == cause.occurrence && (has_offset ? cause.count <= one.count : cause.count == one.count))
+        warning.acknowledgement = one;
+    }
+  }
+  return warning;
 }
 
 }  // namespace
@@ -106,34 +172,31 @@ std::string warning_line(std::string_view text) {
   return line;
 }
 
-std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details, std::vector<WarningCause>* causes) {
+std::vector<Warning> warning_objects(const WarningSubject& subject, bool shows_details) {
   const streams::JobStatus& status = subject.status;
-  std::vector<std::string> warnings;
-  const auto add = [&](std::string_view text) {
-    const std::string who = subject.name.empty() ? "the query" : fmt::format("{} \"{}\"", name_of(subject.kind), subject.name);
-    warnings.push_back(warning_line(fmt::format("{} {}", who, text)));
+  std::vector<Warning> warnings;
+  const auto add = [&](const WarningType& type, std::string_view text) {
+    warnings.push_back(warning_about(subject, type, text));
   };
   // The failure of a sink that is retrying is reported with its connector.
   const bool has_stopped =
       status.failure && (subject.kind != sql::ObjectKind::kSink || std::ranges::none_of(subject.connectors, [&](const auto& one) {
                            return one.first == subject.name && one.second.state == connect::State::kRetrying;
                          }));
-  if (has_stopped && !subject.is_paused && causes != nullptr) causes->push_back({warnings.size(), status.failure->describe()});
-  if (has_stopped)
-    add(failure_text(*status.failure, subject, shows_details));
-  else if (status.is_catching_up && status.records_lag > 0)
-    add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
-  else if (status.is_catching_up)
-    add("is catching up");
-  for (const streams::InputWarning& warning : status.input_warnings)
-    add(shows_details && !warning.detail.empty() ? warning.summary + ": " + warning.detail : warning.summary);
-  if (!subject.import_problem.empty()) add("is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
-  if (!subject.outdated_plan.empty()) add(subject.outdated_plan);
-  for (const std::string& input : subject.stale_inputs) add(input);
-  for (const RowIssue& issue : status.issues) {
-    if (causes != nullptr) causes->push_back(cause_of_issue(issue, subject, warnings.size()));
-    add(issue_text(issue, subject, shows_details));
+  if (has_stopped) {
+    add(subject.is_paused ? kPausedWarning : kStoppedWarning, failure_text(*status.failure, subject, shows_details));
+    if (!subject.is_paused) warnings.back().cause.key = status.failure->describe();
+  } else if (status.is_catching_up) {
+    add(kCatchingUpWarning, "is catching up");
+    if (status.records_lag > 0) warnings.back().details += fmt::format(": {} behind", counted_noun(status.records_lag, "record"));
   }
+  for (const streams::InputWarning& warning : status.input_warnings)
+    add(kInputWarning, shows_details && !warning.detail.empty() ? warning.summary + ": " + warning.detail : warning.summary);
+  if (!subject.import_problem.empty())
+    add(kImportWarning, "is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
+  if (!subject.outdated_plan.empty()) add(kPlanWarning, subject.outdated_plan);
+  for (const std::string& input : subject.stale_inputs) add(kStaleWarning, input);
+  for (const RowIssue& issue : status.issues) warnings.push_back(warning_of_issue(issue, subject, shows_details));
   for (const auto& [name, connector] : subject.connectors) {
     const bool is_own = name == subject.name;
     const std::string state = connector_state_text(connector, shows_details);
@@ -143,11 +206,29 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     const bool is_covered = is_own && (has_stopped || (subject.kind == sql::ObjectKind::kSink && !has_error));
     // The warnings of a paused source start with the reason.
     const bool has_reason = is_own && shows_details && connector.state == connect::State::kPaused && !connector.warnings.empty();
-    if (!state.empty() && !is_covered && !has_reason) add(is_own ? state : input + state);
+    if (!state.empty() && !is_covered && !has_reason) add(kConnectorWarning, is_own ? state : input + state);
     for (size_t i = is_covered && has_reason ? 1 : 0; is_own && shows_details && i < connector.warnings.size(); ++i)
-      add((i == 0 && has_reason ? "is " : "reports: ") + connector.warnings[i]);
+      add(kConnectorWarning, (i == 0 && has_reason ? "is " : "reports: ") + connector.warnings[i]);
   }
   return warnings;
+}
+
+Warnings open_warning_lines(const std::vector<Warning>& warnings) {
+  Warnings lines;
+  for (const Warning& warning : warnings) {
+    if (!warning.acknowledgement) lines.push_back(warning.details);
+  }
+  return lines;
+}
+
+Warnings view_warnings(const WarningSubject& subject, bool shows_details) {
+  return open_warning_lines(warning_objects(subject, shows_details));
+}
+
+Warning query_warning(std::string line) {
+  Warning warning = warning_about({}, kQueryWarning, line);
+  warning.details = std::move(line);
+  return warning;
 }
 
 std::string connector_state_text(const connect::Status& status, bool shows_details) {

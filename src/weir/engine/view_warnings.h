@@ -1,13 +1,14 @@
 // Formats the warnings that explain why the result of a view, sink or alert is incomplete. Performs no I/O.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "weir/connect/status.h"
-#include "weir/engine/warning_cause.h"
+#include "weir/engine/warning.h"
 #include "weir/engine/warnings.h"
 #include "weir/sql/object_kind.h"
 #include "weir/streams/job/job.h"
@@ -26,13 +27,19 @@ struct WarningSubject {
   std::vector<std::string> stale_inputs = {};  // why its rows are outdated; each continues a sentence and names no object
   std::string import_problem = {};             // see ObjectStore::import_problem()
   std::string outdated_plan = {};              // see sql::DataflowTimes::outdated
+  // By RowIssue::view: its own, and those of the views whose issues it reports.
+  std::map<std::string, std::vector<WarningAcknowledgement>> acknowledgements = {};
 };
 
-// Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without
-// `shows_details` they contain only counts: no record text, offsets, topics or names of other objects. `causes` does not
-// depend on it.
-std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details,
-                                       std::vector<WarningCause>* causes = nullptr);
+// Includes the acknowledged warnings. The details are valid UTF-8 without control characters. Without `shows_details` they
+// contain only counts: no record text, offsets, topics or names of other objects.
+std::vector<Warning> warning_objects(const WarningSubject& subject, bool shows_details);
+// The details of those that are not acknowledged.
+Warnings open_warning_lines(const std::vector<Warning>& warnings);
+// Both of the above.
+Warnings view_warnings(const WarningSubject& subject, bool shows_details);
+// A warning about the input of an ad hoc query.
+Warning query_warning(std::string line);
 
 // Continues a warning about records that `subject` has skipped. Empty unless it reads a PostgreSQL source.
 std::string skipped_records_remedy(const WarningSubject& subject);

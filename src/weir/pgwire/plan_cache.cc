@@ -5,6 +5,7 @@
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
 #include "weir/columnar/expression/parameter.h"
+#include "weir/engine/complete_results.h"
 
 namespace weir::pgwire {
 namespace {
@@ -94,6 +95,8 @@ Task<std::shared_ptr<RowReader>> PlanCache::read(const QueryTemplate* query, std
     co_return nullptr;
   }
   entry->failures = 0;
+  // The statement then runs as a cursor, which reports the error.
+  if (!rows->warnings.empty() && engine::requires_complete_results(session_.settings().overrides())) co_return nullptr;
   co_return std::make_shared<RowReader>(calls_, engine::FetchedRows{std::move(*rows)}, plan.request);
 }
 

@@ -12,12 +12,14 @@
 #include "weir/columnar/time/session_zone.h"
 #include "weir/pgwire/query_template.h"
 #include "weir/pgwire/row_reader.h"
+#include "weir/pgwire/settings.h"
 
 namespace weir::pgwire {
 
 class CallContextSource {
  public:
   virtual CallContext make_call_context(std::string_view sql) = 0;
+  virtual const Settings& settings() const = 0;
 
  protected:
   ~CallContextSource() = default;

@@ -56,9 +56,9 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
   if (word.is_word("execute") || (word.is_word("explain") && explains_execute(tokens))) return StatementKind::kExecute;
   if (is_among(kCommandWords, word.text)) return StatementKind::kCommand;
   // The engine executes SHOW SOURCES; the session executes SHOW timezone.
-  constexpr std::string_view kObjects[] = {"create",       "sources", "tables",     "sinks",      "views",
-                                           "materialized", "alerts",  "indexes",    "statistics", "connectors",
-                                           "dashboards",   "jobs",    "watermarks", "waiting",    "functions"};
+  constexpr std::string_view kObjects[] = {"create",     "sources", "tables",     "sinks",      "views",      "materialized",
+                                           "alerts",     "indexes", "statistics", "connectors", "dashboards", "jobs",
+                                           "watermarks", "waiting", "functions",  "warnings"};
   return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
 }
 

@@ -127,7 +127,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   // Ends an implicit transaction, and sends ReadyForQuery.
   Task<Result<void>> send_ready_for_query();
   int64_t now_us() const { return environment_.clock.wall_ms() * 1000; }
-  const Settings& settings() const { return *transaction_.settings(); }
+  const Settings& settings() const override { return *transaction_.settings(); }
   const ParsedSettings& parsed_settings();
   // queries.cc: statements
   Task<Result<void>> query(std::string_view text);

@@ -120,7 +120,12 @@ struct SnapshotTable {
   std::string source;
   std::string table;  // "shop.orders"
 };
-enum class ShowStatus : uint8_t { kConnectors, kWatermarks, kWaitingFirings };
+enum class ShowStatus : uint8_t { kConnectors, kWatermarks, kWaitingFirings, kWarnings };
+// ALTER WARNING
+struct ChangeWarnings {
+  std::vector<std::string> ids;
+  bool is_reopen = false;
+};
 struct ShowJobs {};
 // ALTER JOB ... MOVE TO
 struct MoveJob {
@@ -219,7 +224,7 @@ struct Prepared {
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowStatus, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
                RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, CreateFunction, ShowJobs, MoveJob,
-               RestoreCatalog, ChangeVersion>
+               RestoreCatalog, ChangeVersion, ChangeWarnings>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

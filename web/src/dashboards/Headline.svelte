@@ -1,7 +1,9 @@
 <!-- A text panel with the option `headline`, shown as the sentence at the top of the page. -->
 <script lang="ts">
+  import { own_warnings } from '../lib/warnings.js';
   import Warning from '../parts/Warning.svelte';
   import PanelMenu from './PanelMenu.svelte';
+  import WarningMark from './WarningMark.svelte';
   import TextPanel from './kinds/TextPanel.svelte';
   import type { Panel, PanelBodyProps } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
@@ -28,7 +30,8 @@
       {select}
       headline />
     {#if result?.error}<p class="bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>{/if}
-    <Warning text={result?.warnings.join('\n')} />
+    <WarningMark warnings={result?.warning_objects} />
+    <Warning text={own_warnings(result)} />
   </div>
   <PanelMenu {panel} {result} {time_zone} {element} />
 </div>

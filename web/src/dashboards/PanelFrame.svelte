@@ -5,10 +5,12 @@
   import type { AnnotatedAlert } from '../lib/firing_periods.js';
   import { seconds } from '../lib/format.js';
   import { href_of } from '../lib/route.svelte.js';
+  import { own_warnings } from '../lib/warnings.js';
   import { live } from '../live/live.svelte.js';
   import Icon from '../parts/Icon.svelte';
   import PanelBody from './PanelBody.svelte';
   import PanelMenu from './PanelMenu.svelte';
+  import WarningMark from './WarningMark.svelte';
   import { annotations_of } from './annotations.js';
   import { firing_cells, firings_panel, kFiringColumns } from './firings.js';
   import Scroller from './kinds/Scroller.svelte';
@@ -44,7 +46,7 @@
   const columns = $derived(result?.columns ?? []);
   const rows = $derived(result?.rows ?? []);
   const annotations = $derived(alerts?.length ? annotations_of(alerts, columns, rows, time_zone) : undefined);
-  const warning = $derived(result?.warnings.join('\n'));
+  const warning = $derived(own_warnings(result));
   const is_low = $derived(size_of(panel).height <= kLowPanel);
   const has_time = $derived(has_time_axis(columns));
   const shows_range = $derived(has_time && !['table', 'text', 'funnel'].includes(panel.kind));
@@ -60,6 +62,7 @@
 <section class="s panel" class:stale={live.epoch?.stopped} role="group" aria-labelledby={id} bind:this={element}>
   <header>
     <h2 {id} title={panel.title}>{panel.title}</h2>
+    <WarningMark warnings={queried?.warning_objects} />
     {#if warning && is_low}
       {@render warnings()}
     {:else}

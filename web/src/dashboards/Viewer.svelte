@@ -4,6 +4,7 @@
   import { poll } from '../lib/resource.svelte.js';
   import type { Cell } from '../lib/query.js';
   import { href_of, route } from '../lib/route.svelte.js';
+  import { own_warnings } from '../lib/warnings.js';
   import { live } from '../live/live.svelte.js';
   import Freshness from '../parts/Freshness.svelte';
   import Lazy from '../parts/Lazy.svelte';
@@ -50,6 +51,11 @@
   const values = $derived(
     dashboard?.variables.map((one) => [one.name, selected_values(one, route.query.get(kVariablePrefix + one.name))] as const) ??
       [],
+  );
+  const warnings = $derived(
+    [...panels.map(({ index }) => data.panel(index)), ...values.map(([variable]) => data.choices(variable))].flatMap(
+      (result) => result?.warning_objects ?? [],
+    ),
   );
   const href = $derived(href_of('dashboards', name));
 
@@ -154,6 +160,7 @@
     </nav>
   {/if}
   <Stopped />
+  {#if warnings.length}<Lazy load={() => import('../parts/WarningList.svelte')} props={{ warnings }} />{/if}
   {#if named_zone && named_zone !== time_zone}
     <p class="note warn problem">Your browser does not know the time zone {named_zone}. Times are shown in {time_zone}.</p>
   {/if}
@@ -162,7 +169,7 @@
   {/if}
   {#each dashboard.variables as variable (variable.name)}
     {@const choices = data.choices(variable.name)}
-    {@const problem = choices?.error?.split('\n')[0] ?? choices?.warnings.join(' ')}
+    {@const problem = choices?.error?.split('\n')[0] ?? own_warnings(choices)}
     {#if problem}<p class="note warn problem">Variable <code>{variable.name}</code>: {problem}</p>{/if}
   {/each}
   {#each repeated as variable (variable.name)}

@@ -1,5 +1,6 @@
 // The messages of a live dashboard, and how they change the rows of its panels; see docs/http.md, "Dashboards".
 import type { Cell, Column } from '../lib/query.js';
+import type { WarningObject } from '../lib/warnings.js';
 import type { Dashboard } from './model.js';
 
 // The result of the query of a panel or of a variable.
@@ -8,6 +9,7 @@ export interface PanelData {
   rows: Cell[][]; // in query order; the same array for as long as the rows are unchanged
   updated: number | null; // when the data was computed, in ms since 1970; its age is live.now - updated
   warnings: string[];
+  warning_objects?: WarningObject[];
   error: string | null;
 }
 
@@ -32,6 +34,13 @@ export const changed_result = (before: PanelData | undefined, change: ResultChan
     const previous = rows;
     rows = edits.flatMap((edit) => (Array.isArray(edit) ? [edit] : previous.slice(edit.from, edit.from + edit.count)));
   }
-  const { updated, warnings, error } = change;
-  return { columns: change.columns ?? before?.columns ?? [], rows, updated, warnings, error };
+  const { updated, warnings, warning_objects, error } = change;
+  return {
+    columns: change.columns ?? before?.columns ?? [],
+    rows,
+    updated,
+    warnings,
+    error,
+    ...(warning_objects && { warning_objects }),
+  };
 };

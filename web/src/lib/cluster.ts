@@ -36,6 +36,8 @@ export interface Finding {
   // Only if `check` is "sql_object":
   objects?: string[];
   warnings?: string[];
+  warning_ids?: string[];
+  remedy?: string;
   acknowledgeable?: boolean;
   id?: string | null; // null unless this user may acknowledge it
   acknowledged_at?: number | null;

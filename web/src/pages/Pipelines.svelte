@@ -1,6 +1,7 @@
 <!-- The Pipelines page: the lineage of all SQL objects. /pipelines/OBJECT shows one object, with its upstream and downstream. -->
 <script lang="ts">
   import ResourceError from '../parts/ResourceError.svelte';
+  import WarningList from '../parts/WarningList.svelte';
   import { count, number_of, plural } from '../lib/format.js';
   import type { Jobs } from '../lib/jobs.js';
   import { poll } from '../lib/resource.svelte.js';
@@ -83,8 +84,8 @@
 {#if objects && selected?.object}
   {#key selected.id}
     <div class="status">
-      {#each selected.object.warnings as warning, i (i)}<p class="warn">{warning}</p>
-      {:else}{#if selected.object.reason}<p class="bad">{selected.object.reason}</p>{/if}{/each}
+      {#if selected.object.warning_objects}<WarningList warnings={selected.object.warning_objects} />
+      {:else if selected.object.reason}<p class="bad">{selected.object.reason}</p>{/if}
       <Actions object={selected.object} {objects} refresh={() => resource.refresh()} />
     </div>
   {/key}

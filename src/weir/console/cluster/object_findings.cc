@@ -27,6 +27,21 @@ void set_finding_cause(ObjectFinding& finding, const engine::WarningCause& cause
   if (const client::Topic* const topic = admin::find_topic(topics, cause.topic)) finding.topic_id = topic->id;
 }
 
+// A finding is acknowledged if all of its warnings are.
+void add_finding_warning(ObjectFinding& finding, const engine::Warning& warning) {
+  if (finding.warnings.empty()) finding.remedy = warning.remedy;
+  if (!warning.acknowledgement) {
+    finding.acknowledged_at.reset();
+    finding.acknowledged_by.clear();
+  } else if (finding.warnings.empty()) {
+    finding.acknowledged_at = warning.acknowledgement->time_us / 1000;
+    finding.acknowledged_by = http::sanitize_utf8(warning.acknowledgement->user);
+  }
+  if (!is_among(finding.objects, warning.object)) finding.objects.push_back(warning.object);
+  if (!is_among(finding.warning_ids, warning.id)) finding.warning_ids.push_back(warning.id);
+  finding.warnings.push_back(warning.details);
+}
+
 // An acknowledgement covers neither additional rows, nor the same offset of a topic that has been created again.
 void apply_acknowledgement(ObjectFinding& finding, const StoredState::Entry& entry) {
   const Result<codec::JsonValue> json = codec::parse_json(entry.text);
@@ -58,15 +73,13 @@ std::vector<ObjectFinding> object_findings(const std::vector<engine::ObjectStatu
   std::map<std::string_view, size_t> by_cause;
   for (const bool is_inherited : {false, true}) {
     for (const engine::ObjectStatus& object : objects) {
-      for (size_t i = 0; i < object.warnings.size(); ++i) {
-        const auto cause = std::ranges::find(object.causes, i, &engine::WarningCause::warning);
-        const bool has_cause = cause != object.causes.end();
-        if (is_inherited != (has_cause && cause->is_inherited)) continue;
-        const size_t index = has_cause ? by_cause.try_emplace(cause->key, findings.size()).first->second : findings.size();
+      for (const engine::Warning& warning : object.warning_objects) {
+        if (is_inherited != warning.cause.is_inherited) continue;
+        const std::string& key = warning.cause.key;
+        const size_t index = key.empty() ? findings.size() : by_cause.try_emplace(key, findings.size()).first->second;
         ObjectFinding& finding = index == findings.size() ? findings.emplace_back() : findings[index];
-        if (!is_among(finding.objects, object.name)) finding.objects.push_back(object.name);
-        finding.warnings.push_back(object.warnings[i]);
-        if (has_cause) set_finding_cause(finding, *cause, topics);
+        add_finding_warning(finding, warning);
+        set_finding_cause(finding, warning.cause, topics);
       }
     }
   }
@@ -86,7 +99,7 @@ void add_object_finding(codec::JsonWriter& json, const ObjectFinding& finding, b
   json.field("check", "sql_object").key("objects").array(finding.objects).key("warnings").array(finding.warnings);
   json.field("acknowledgeable", !finding.key.empty()).field("id", null_if_empty(may_acknowledge ? finding.id() : ""));
   json.field("acknowledged_at", finding.acknowledged_at).field("acknowledged_by", null_if_empty(finding.acknowledged_by));
-  json.end_object();
+  json.key("warning_ids").array(finding.warning_ids).field("remedy", finding.remedy).end_object();
 }
 
 }  // namespace weir::console

@@ -21,6 +21,8 @@ struct ObjectFinding {
   std::vector<std::string> warnings = {};
   std::optional<TimestampMs> acknowledged_at = {};
   std::string acknowledged_by = {};
+  std::vector<std::string> warning_ids = {};
+  std::string remedy = {};
 
   // Changes with every further row, so that a user acknowledges only what the page has shown.
   std::string id() const;

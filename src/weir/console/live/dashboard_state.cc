@@ -102,6 +102,7 @@ const std::string& DashboardState::changes_since(uint64_t seen) {
     json.end_array().field("updated",
                            last.updated_ms == 0 || !last.error.empty() ? std::nullopt : std::optional(last.updated_ms));
     json.key("warnings").array(last.warnings);
+    if (!last.warnings.empty()) json.key("warning_objects").raw(json_of_warnings(last.warning_objects));
     json.field("error", null_if_empty(http::sanitize_utf8(last.error))).end_object();
   }
   return text = json.end_object().end_object().take();

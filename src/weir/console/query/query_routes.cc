@@ -96,6 +96,7 @@ Task<http::Response> QueryRoutes::query(http::Request request) {
   http::Response response{
       .content_type = "application/x-ndjson", .fields = {{"Cache-Control", "no-store"}, {"X-Accel-Buffering", "no"}}, .body = {}};
   std::unique_ptr<RegisteredStatement> listed = engine_.register_statement(*sql, request.peer, request.gone);
+  if (const Result<void> applied = apply_setting_parameters(request, *listed); !applied) co_return sql_error(applied.error());
   bool has_cursor = false;
   const auto classify = [&] { has_cursor = is_query(*sql); };
   const Result<void> classified = co_await engine_.compute(sql->size(), classify, request.gone);

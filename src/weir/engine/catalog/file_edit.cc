@@ -203,6 +203,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       const auto removed = std::ranges::find(rest.removed, object->name, &ObjectEntry::name);
       const ObjectEntry& old = removed == rest.removed.end() ? *entry : *removed;
       entry->planner = old.sql == object->text ? old.planner : sql::kPlannerVersion;
+      if (old.kind == entry->kind) entry->acknowledgements = old.acknowledgements;
       entry->sql = object->text;
       entry->resolution = object->resolution;
       if (old.kind == entry->kind) entry->withdrawals = old.withdrawals;

@@ -120,6 +120,28 @@ Result<streams::ResumeRequest> parse_resume(const codec::JsonValue& object) {
   return request;
 }
 
+void write_acknowledgements(const std::vector<WarningAcknowledgement>& acknowledgements, codec::JsonWriter& json) {
+  if (acknowledgements.empty()) return;
+  json.key("acknowledgements").begin_array();
+  for (const WarningAcknowledgement& one : acknowledgements) {
+    json.begin_object().field("occurrence", one.occurrence).field("count", one.count).field("built", one.built_us);
+    json.field("time", one.time_us).field("user", one.user).end_object();
+  }
+  json.end_array();
+}
+
+Result<void> parse_acknowledgements(const codec::JsonValue& list, std::vector<WarningAcknowledgement>& acknowledgements) {
+  for (const codec::JsonValue& item : list.items) {
+    WarningAcknowledgement& one = acknowledgements.emplace_back();
+    WEIR_TRY(one.occurrence, text_field(item, "occurrence"));
+    WEIR_TRY(one.count, number_field(item, "count"));
+    WEIR_TRY(one.built_us, number_field(item, "built"));
+    WEIR_TRY(one.time_us, number_field(item, "time"));
+    WEIR_TRY(one.user, text_field(item, "user"));
+  }
+  return {};
+}
+
 void write_silences(const std::vector<alert::Silence>& silences, codec::JsonWriter& json) {
   if (silences.empty()) return;
   json.key("silences").begin_array();
@@ -204,6 +226,7 @@ std::string entry_text(const ObjectEntry& entry) {
   write_silences(entry.silences, json);
   if (entry.message_tag != 0) json.field("message_tag", entry.message_tag);
   write_version_fields(entry, json);
+  write_acknowledgements(entry.acknowledgements, json);
   if (entry.resume) write_resume(*entry.resume, json);
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
@@ -251,6 +274,8 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   if (const codec::JsonValue* const pause = object.field("pause")) {
     WEIR_TRY(entry.pause, parse_pause(*pause));
   }
+  if (const codec::JsonValue* const list = object.field("acknowledgements"))
+    WEIR_CHECK(parse_acknowledgements(*list, entry.acknowledgements));
   return parse_version_fields(object, entry);
 }
 

@@ -15,6 +15,7 @@
 #include "weir/alert/silence.h"
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
+#include "weir/engine/warning.h"
 #include "weir/sql/object_kind.h"
 #include "weir/streams/resume_request.h"
 
@@ -129,7 +130,8 @@ struct ObjectEntry {
   StateHistory history = {};
   bool is_continued = false;  // its state was converted from that of another definition
   std::optional<FrozenVersion> frozen = {};
-  uint64_t message_tag = 0;  // of an alert: chosen at its creation, and kept by every edit
+  uint64_t message_tag = 0;                                   // of an alert: chosen at its creation, and kept by every edit
+  std::vector<WarningAcknowledgement> acknowledgements = {};  // some may no longer apply
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/base/time.h"
+#include "weir/engine/warning.h"
 #include "weir/engine/warnings.h"
 
 namespace weir::engine {
@@ -53,6 +54,7 @@ struct PanelRows {
   std::vector<std::string> rows = {};  // each a JSON array
   Warnings warnings = {};
   std::string error = {};
+  std::vector<Warning> warning_objects = {};  // as in ViewRows
 };
 
 struct DashboardRows {

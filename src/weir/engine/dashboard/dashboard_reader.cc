@@ -74,6 +74,7 @@ std::string_view local_time_warning(const streams::PlanNode& plan, const sql::Da
 
 void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) {
   result.warnings = found.warnings;
+  result.warning_objects = found.warning_objects;
   size_t bytes = 0;
   for (const std::vector<columnar::Value>& values : found.rows) {
     std::string row = "[";

@@ -25,6 +25,7 @@
 #include "weir/engine/ddl/table_redefinition.h"
 #include "weir/engine/ddl/unit_name.h"
 #include "weir/engine/ddl/version_statements.h"
+#include "weir/engine/ddl/warning_statements.h"
 #include "weir/engine/definition_version.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/object_warnings.h"
@@ -301,6 +302,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   if (options.accepts) edit.accepted = defined;
+  const WarningChange warnings{
+      {context_, store_, privileges_, deployment_}, privileges_, caller, context_.env.clock.wall_ms() * 1000};
+  WEIR_CO_CHECK(co_await apply_warning_statements(warnings, &text.prepared, &rest.file, &text.results));
   if (topic.replaced != nullptr) add_table_switch(store_.objects(), *topic.replaced, topic.keeps_rows, edit);
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());

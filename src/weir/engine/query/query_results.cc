@@ -27,6 +27,7 @@ size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<c
 
 Task<Result<ViewRows>> take_values(QueryRun* query, QueryControl* control) {
   ViewRows found{.schema = *query->schema(), .key = {}, .rows = {}, .frontier = {}, .warnings = query->warnings()};
+  found.warning_objects = query->warning_objects();
   ReadyRows ready = query->take_all();
   uint64_t bytes = control->result_bytes();
   const auto next = [&] {

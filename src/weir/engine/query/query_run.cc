@@ -143,6 +143,15 @@ Task<Result<void>> QueryRun::wait_for_change(Deadline deadline) {
   co_return co_await changed_.wait(env_.executor, deadline, control_.token());
 }
 
+void QueryRun::warn(std::string_view text) {
+  for (std::string& line : as_warnings(text)) warn(query_warning(std::move(line)));
+}
+
+void QueryRun::warn(const Warning& warning) {
+  if (!warning.acknowledgement) warnings_.push_back(warning.details);
+  warning_objects_.push_back(warning);
+}
+
 void QueryRun::warn_of_skipped_records(uint64_t count, std::string_view last) {
   if (count == 0) return;
   warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}{}", count,

@@ -16,6 +16,7 @@
 #include "weir/client/cluster.h"
 #include "weir/engine/query/query_computation.h"
 #include "weir/engine/query_control.h"
+#include "weir/engine/warning.h"
 #include "weir/engine/warnings.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task_group.h"
@@ -75,7 +76,9 @@ class QueryRun {
   int64_t remaining_records() const { return remaining_records_; }
   // Warnings that the result is incomplete, for example because records were skipped.
   const Warnings& warnings() const { return warnings_; }
-  void warn(std::string_view text) { append_warning(warnings_, text); }
+  const std::vector<Warning>& warning_objects() const { return warning_objects_; }
+  void warn(std::string_view text);
+  void warn(const Warning& warning);
   void warn(const Warnings& more) { append_warnings(warnings_, more); }
   void warn_of_skipped_records(uint64_t count, std::string_view last);
   // `remedy` continues the warning about skipped records.
@@ -111,6 +114,7 @@ class QueryRun {
   int64_t remaining_records_ = -1;
   bool discards_input_ = false;  // further records are discarded
   Warnings warnings_;
+  std::vector<Warning> warning_objects_;
 };
 
 }  // namespace weir::engine

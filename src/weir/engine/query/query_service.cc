@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/engine/complete_results.h"
 #include "weir/engine/query/map_steps.h"
 #include "weir/engine/query/query_results.h"
 #include "weir/engine/query/query_run.h"
@@ -291,7 +292,10 @@ Task<Result<StatementResult>> QueryService::analyze(const sql::AnalyzeQuery* sta
 
 Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                                      QueryControl* control) {
-  if (statement->backtest != nullptr) co_return co_await backtests_.run(query, statement->backtest.get(), queries, control);
+  if (statement->backtest != nullptr) {
+    WEIR_CO_CHECK(co_await backtests_.run(query, statement->backtest.get(), queries, control));
+    co_return check_complete_result(*queries->request, query->warnings());
+  }
   co_await enable_effects(query, queries);
   WEIR_CO_CHECK(co_await wait_for_own_writes(&context_, deployment_, queries->request.get(), &query->inputs(), control));
   std::vector<std::string> stored = query->inputs();
@@ -338,11 +342,15 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     subjects.push_back(warnings_.subject(name));
     query->computation().add_snapshot(input_named(*query, name), serving_view(*deployment_, name)->pin());
   }
-  const Warnings warnings = co_await warnings_.all(std::move(subjects), &queries->caller);
-  query->warn(warnings);
+  const std::vector<std::vector<Warning>> warnings = co_await warnings_.each(std::move(subjects), &queries->caller);
+  for (const std::vector<Warning>& of_one : warnings) {
+    for (const Warning& warning : of_one) query->warn(warning);
+  }
   if (!sources.empty()) co_await read_caches(query, &sources, queries->request->table_ticket, control);
+  WEIR_CO_CHECK(check_complete_result(*queries->request, query->warnings()));
   Result<void> done;
   if (!sources.empty()) done = co_await read_sources(query, std::move(sources), control);
+  if (done) done = check_complete_result(*queries->request, query->warnings());
   if (done) done = co_await query->finish();
   if (!done) co_return fail(caches_.with_cache_failure(done.error(), query->inputs()));
   co_return co_await finish_effects(&queries->request->session, control);

@@ -6,6 +6,7 @@
 #include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/status/step_report.h"
+#include "weir/engine/status/warning_report.h"
 
 namespace weir::engine {
 
@@ -37,6 +38,7 @@ std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
   if (std::holds_alternative<sql::TestAlert>(one.what)) return alert_test_columns();
   if (const auto* const show = std::get_if<sql::ShowStatus>(&one.what)) {
     if (*show == sql::ShowStatus::kConnectors) return connector_columns();
+    if (*show == sql::ShowStatus::kWarnings) return warning_columns();
     return *show == sql::ShowStatus::kWatermarks ? watermark_columns() : waiting_firing_columns();
   }
   if (std::holds_alternative<sql::ShowJobs>(one.what)) return job_columns();

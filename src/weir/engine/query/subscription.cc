@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/complete_results.h"
 #include "weir/engine/query/read_your_writes.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query_error.h"
@@ -154,7 +155,7 @@ Task<Result<void>> Subscription::start() {
   for (Input& input : inputs_) WEIR_CO_CHECK(follow_view(input));
   if (pins) add_snapshot(*inputs_.front().view);
   if (needs_job()) job_->start();
-  co_await update_warning();
+  WEIR_CO_CHECK(co_await update_warning());
   if (!needs_job() || statement().has_snapshot) has_started_.set();
   co_return Result<void>();
 }
@@ -184,7 +185,7 @@ Task<Result<void>> Subscription::follow() {
       if (failure->code() == ErrorCode::kUnknownTopicOrPartition) co_return fail(std::move(*failure));
       replay_.reset();
     }
-    co_await update_warning();
+    WEIR_CO_CHECK(co_await update_warning());
     WEIR_CO_CHECK(co_await privileges_.require(&queries_.request->caller, queries_.request->required));
     next_check = executor.now() + kSubscriberCheck;
   }
@@ -272,7 +273,7 @@ Result<void> Subscription::follow_view(Input& input) {
   return {};
 }
 
-Task<void> Subscription::update_warning() {
+Task<Result<void>> Subscription::update_warning() {
   const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
   std::vector<WarningSubject> subjects;
   Warnings found;
@@ -301,9 +302,14 @@ Task<void> Subscription::update_warning() {
   }
   if (!std::ranges::includes(std::exchange(warned_, current), current))
     append_warnings(found, co_await warnings.all(std::move(subjects), &queries_.caller));
-  if (found.empty()) co_return;
+  if (found.empty()) co_return Result<void>();
+  if (const Result<void> complete = check_complete_result(*queries_.request, found); !complete) {
+    end_reason_ = complete.error();  // discards the rows that were not fetched
+    co_return complete;
+  }
   warnings_ = std::move(found);
   changed_.notify_all();
+  co_return Result<void>();
 }
 
 Task<void> Subscription::close() {

@@ -20,6 +20,7 @@
 #include <set>
 #include <string>
 
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query/pending_epoch.h"
 #include "weir/engine/query/query_dependencies.h"
@@ -81,7 +82,7 @@ class Subscription final : public RowStream {
   // Checks that the view still runs, and attaches to it again after its job was reopened.
   Result<void> follow_view(Input& input);
   void on_job_change();
-  Task<void> update_warning();
+  Task<Result<void>> update_warning();
 
   // Adds the rows of `view` as an epoch, less the remembered ones.
   void add_snapshot(const streams::View& view);

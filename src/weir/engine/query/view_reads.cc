@@ -80,13 +80,14 @@ Task<std::vector<Result<ViewRows>>> ViewReads::read_all(std::vector<Engine::Read
                               : fail(allowed[i].error()));
     subjects.push_back(pins[i] ? warnings_.subject(queries[i].view) : WarningSubject());
   }
-  const std::vector<std::vector<std::string>> warnings = co_await warnings_.lines(subjects, &caller);
+  const std::vector<std::vector<Warning>> warnings = co_await warnings_.each(subjects, &caller);
   std::vector<Result<ViewRows>> found;
   for (size_t i = 0; i < queries.size(); ++i) {
     Result<ViewRows> rows = co_await read_snapshot(&queries[i], std::move(pins[i]), &caller);
     if (rows) {
       rows->frontier = std::move(subjects[i].status.frontier);
-      append_warnings(rows->warnings, warnings[i]);
+      append_warnings(rows->warnings, open_warning_lines(warnings[i]));
+      rows->warning_objects = warnings[i];
     }
     found.push_back(std::move(rows));
   }

@@ -155,6 +155,20 @@ void add_expiry_warning(const Objects& objects, const sql::Object& sink, Warning
   }
 }
 
+void add_acknowledgements(const Objects& objects, WarningSubject& subject) {
+  const auto add = [&](const std::string& view) {
+    const ObjectEntry* const entry = objects.entry(view.empty() ? subject.name : view);
+    if (entry == nullptr || subject.acknowledgements.contains(view)) return;
+    for (const WarningAcknowledgement& one : entry->acknowledgements) {
+      if (one.built_us == entry->history.built_us) subject.acknowledgements[view].push_back(one);
+    }
+  };
+  for (const streams::RowIssue& issue : subject.status.issues) {
+    add("");
+    add(issue.view);
+  }
+}
+
 }  // namespace
 
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
@@ -182,6 +196,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   subject.connectors = connector_inputs_of(*deployment_, name);
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;
+  add_acknowledgements(store_.objects(), subject);
   add_stopped_inputs(*deployment_, subject);
   add_topic_condition_warnings(store_.objects(), deployment_->jobs().readers(), subject);
   add_rebuild_warning(*deployment_, *entry, subject);
@@ -198,11 +213,11 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   return subject;
 }
 
-Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<WarningSubject> subjects,
-                                                                  const auth::Caller* caller) const {
-  std::vector<std::vector<std::string>> found;
+Task<std::vector<std::vector<Warning>>> ObjectWarnings::each(std::vector<WarningSubject> subjects,
+                                                             const auth::Caller* caller) const {
+  std::vector<std::vector<Warning>> found;
   found.reserve(subjects.size());
-  for (const WarningSubject& one : subjects) found.push_back(view_warnings(one, true));
+  for (const WarningSubject& one : subjects) found.push_back(warning_objects(one, true));
   if (!privileges_.is_restricted(*caller) || std::ranges::all_of(found, [](const auto& some) { return some.empty(); }))
     co_return found;
   // The first warning of such an object is the reason, which its owner also gets from SHOW CREATE.
@@ -220,16 +235,28 @@ Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<Wa
     if (found[i].empty()) continue;
     const sql::ObjectPtr object = catalog.find(subjects[i].name);
     if (object != nullptr && readable.can_see_dependencies(*object, catalog)) continue;
-    const std::vector<std::string> detailed = std::exchange(found[i], view_warnings(subjects[i], false));
+    const std::vector<Warning> detailed = std::exchange(found[i], warning_objects(subjects[i], false));
     if (lacks_input(subjects[i]) && visible.own.contains(subjects[i].name)) found[i].front() = detailed.front();
   }
   co_return found;
 }
 
+Task<std::vector<Warning>> ObjectWarnings::visible_to(const auth::Caller* caller) const {
+  std::vector<std::string> names;
+  for (const ObjectEntry& entry : store_.objects().file.objects) names.push_back(entry.name);
+  const Names visible = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
+  std::vector<WarningSubject> subjects;
+  for (const std::string& name : visible) subjects.push_back(subject(name));
+  const std::vector<std::vector<Warning>> found = co_await each(std::move(subjects), caller);
+  std::vector<Warning> warnings;
+  for (const std::vector<Warning>& of_one : found) warnings.insert(warnings.end(), of_one.begin(), of_one.end());
+  co_return warnings;
+}
+
 Task<Warnings> ObjectWarnings::all(std::vector<WarningSubject> subjects, const auth::Caller* caller) const {
-  const std::vector<std::vector<std::string>> found = co_await lines(std::move(subjects), caller);
+  const std::vector<std::vector<Warning>> found = co_await each(std::move(subjects), caller);
   Warnings warnings;
-  for (const Warnings& of_one : found) append_warnings(warnings, of_one);
+  for (const std::vector<Warning>& of_one : found) append_warnings(warnings, open_warning_lines(of_one));
   co_return warnings;
 }
 

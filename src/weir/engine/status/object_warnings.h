@@ -23,9 +23,11 @@ class ObjectWarnings {
 
   // The current state of the object. Call it in the same step that reads the object's rows.
   WarningSubject subject(std::string_view name) const;
-  // The warnings about each of `subjects`.
-  Task<std::vector<std::vector<std::string>>> lines(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
-  // The same, as one list.
+  // The warnings about each of `subjects`, including the acknowledged ones.
+  Task<std::vector<std::vector<Warning>>> each(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
+  // The same for all objects that the caller may describe, as one list.
+  Task<std::vector<Warning>> visible_to(const auth::Caller* caller) const;
+  // The lines of those about `subjects` that are not acknowledged.
   Task<Warnings> all(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
   // The warnings about the objects that a SHOW statement shows or lists.
   Task<Warnings> all_for(const sql::TextResult* shown, const auth::Caller* caller) const;

@@ -10,6 +10,7 @@
 #include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/status/step_report.h"
+#include "weir/engine/status/warning_report.h"
 
 namespace weir::engine {
 namespace {
@@ -71,7 +72,13 @@ Task<Result<StatementResult>> ShowStatements::show_connectors(const auth::Caller
 
 Task<Result<StatementResult>> ShowStatements::show_status(sql::ShowStatus what, const auth::Caller* caller) {
   if (what == sql::ShowStatus::kConnectors) return show_connectors(caller);
+  if (what == sql::ShowStatus::kWarnings) return show_warnings(caller);
   return what == sql::ShowStatus::kWatermarks ? show_watermarks(caller) : show_waiting_firings(caller);
+}
+
+Task<Result<StatementResult>> ShowStatements::show_warnings(const auth::Caller* caller) {
+  std::vector<Warning> warnings = co_await warnings_.visible_to(caller);
+  co_return StatementResult{.tag = "SHOW", .text = "", .rows = warning_rows(std::move(warnings))};
 }
 
 Task<Result<StatementResult>> ShowStatements::show_watermarks(const auth::Caller* caller) {

@@ -22,6 +22,7 @@ class ShowStatements {
 
  private:
   Task<Result<StatementResult>> show_connectors(const auth::Caller* caller);
+  Task<Result<StatementResult>> show_warnings(const auth::Caller* caller);
   Task<Result<StatementResult>> show_watermarks(const auth::Caller* caller);
   Task<Result<StatementResult>> show_waiting_firings(const auth::Caller* caller);
 

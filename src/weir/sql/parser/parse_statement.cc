@@ -101,6 +101,19 @@ Result<Statement> parse_pause(TokenStream& in) {
   return statement;
 }
 
+Result<Statement> parse_alter_warning(TokenStream& in) {
+  WarningStatement change;
+  do {
+    WEIR_TRY(Identifier id, in.expect_string("the ID of a warning in single quotes"));
+    change.ids.push_back(std::move(id.text));
+  } while (in.take_symbol(","));
+  change.is_reopen = in.take_words("reopen");
+  if (!change.is_reopen && !in.take_words("acknowledge")) return in.unexpected("ACKNOWLEDGE or REOPEN");
+  Statement statement;
+  statement.what = std::move(change);
+  return statement;
+}
+
 // By VersionAction.
 constexpr std::string_view kVersionActionWords[] = {"accept", "revert", "rebuild", "discard"};
 
@@ -197,6 +210,8 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
     show.kind = "connector";
   } else if (in.take_words("jobs")) {
     show.kind = "job";
+  } else if (in.take_words("warnings")) {
+    show.kind = "warning";
   } else if (in.take_words("watermarks")) {
     show.kind = "watermark";
   } else if (in.take_words("waiting")) {
@@ -308,6 +323,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
   if (in.is_at("alter") && in.peek(1).is_word("job")) return parse_move_job(in);
+  if (in.take_words("alter warning")) return parse_alter_warning(in);
   if (in.is_at("restore")) return parse_restore_catalog(in);
   if (is_at_source_action(in, "refresh")) return parse_refresh(in);
   if (is_at_source_action(in, "snapshot")) return parse_snapshot(in);

@@ -320,12 +320,17 @@ struct ExplainOptions {
   bool has_costs = false;  // COSTS was requested
   bool is_json = false;
 };
+// ALTER WARNING ... ACKNOWLEDGE or REOPEN
+struct WarningStatement {
+  std::vector<std::string> ids;
+  bool is_reopen = false;
+};
 struct Statement {
   Span at;                  // without the semicolon
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, BacktestStatement,
                DropStatement, ShowStatement, CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement,
-               OwnerStatement, PauseStatement, VersionStatement, CreateConnectorStatement, SnapshotStatement,
+               OwnerStatement, PauseStatement, WarningStatement, VersionStatement, CreateConnectorStatement, SnapshotStatement,
                CreateIndexStatement, RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement,
                CommentStatement, CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement,
                CreateDashboardStatement, CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement>

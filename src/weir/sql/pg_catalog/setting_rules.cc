@@ -212,6 +212,7 @@ constexpr SettingRule kSettingRules[] = {
     {"jit", check_boolean},
     {"weir.read_your_writes", check_boolean},
     {"weir.recreate_tables_empty", check_boolean},
+    {"weir.require_complete_results", check_boolean},
     {"lc_monetary", check_locale},
     {"lc_numeric", check_locale},
     {"lc_time", check_locale},

@@ -53,6 +53,7 @@ constexpr SystemSetting kSystemSettings[] = {
     {"transaction_read_only", "off", "bool"},
     {"weir.read_your_writes", "off", "bool"},
     {"weir.recreate_tables_empty", "off", "bool"},
+    {"weir.require_complete_results", "off", "bool"},
 };
 
 }  // namespace

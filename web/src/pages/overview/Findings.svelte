@@ -28,7 +28,7 @@
           Acknowledged{finding?.acknowledged_by ? ` by ${finding.acknowledged_by}` : ''} at {moment(at, live.now)}
         </p>
       {:else}<p>
-          {remedy}{finding?.acknowledgeable && !finding.id ? '. Acknowledging requires ALTER_CONFIGS on the cluster.' : ''}
+          {remedy}
         </p>{/if}
       {#if warnings.length > 1}
         <details>
@@ -41,7 +41,8 @@
     </div>
     <div class="buttons">
       {#if link}<a class="b" href={base_path + link.to}>{link.text}</a>{/if}
-      {#if finding?.id}<button class="b" onclick={() => (selected = finding)}>{at == null ? 'Acknowledge' : 'Reopen'}</button
+      {#if finding?.acknowledgeable}<button class="b" onclick={() => (selected = finding)}
+          >{at == null ? 'Acknowledge' : 'Reopen'}</button
         >{/if}
     </div>
   </div>

@@ -1,7 +1,6 @@
 <!-- The SQL objects: sources, views and alerts. -->
 <script lang="ts">
   import Sql from '../../parts/Sql.svelte';
-  import Warning from '../../parts/Warning.svelte';
   import { href_of } from '../../lib/route.svelte.js';
   import { count, number_of } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
@@ -34,7 +33,11 @@
             </td>
             <td class={tone(object)} class:w={object.warning || object.reason}>
               {object.state}{object.reason && !object.warning ? `: ${String(object.reason)}` : ''}
-              <Warning text={object.warning ? String(object.warning) : null} />
+              {#if object.warning}<a
+                  class="note warn"
+                  href={href_of('pipelines', String(object.name))}
+                  title={String(object.warning)}>has warnings</a
+                >{/if}
             </td>
             <td class="n"><Sql of={String(object.name)} /></td>
           </tr>

@@ -67,7 +67,7 @@ export const of_finding = (finding: Finding): Issue => ({
   tone: finding.severity === 'error' ? 'bad' : 'warn',
   is_unknown: finding.severity === 'unknown',
   problem: sentence(finding.check === 'sql_object' ? finding.what : `${finding.about}: ${finding.what}`),
-  remedy: sentence(finding.advice),
+  remedy: finding.remedy ?? sentence(finding.advice),
   link: link_of(finding),
   finding,
 });

@@ -1,4 +1,5 @@
 // The flow of data between external systems, topics and SQL objects, derived from GET /views?flow=true and /api/mqtt.
+import type { WarningObject } from '../../lib/warnings.js';
 import { href_of } from '../../lib/route.svelte.js';
 
 export interface SourceWatermark {
@@ -17,6 +18,7 @@ export interface SqlObject {
   state: string;
   reason: string | null;
   warnings: string[];
+  warning_objects?: WarningObject[];
   rows: number | null;
   connector?: {
     name: string;

@@ -183,10 +183,15 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
   return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), std::move(change), object == nullptr};
 }
 
+Result<Prepared> bind_statement(const StatementContext& /*context*/, const WarningStatement& statement) {
+  return Prepared{"ALTER WARNING", ChangeWarnings{statement.ids, statement.is_reopen}};
+}
+
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {
   if (statement.is_statistics) return bind_show_steps(context, statement);
   if (statement.kind == "connector") return Prepared{"SHOW", ShowStatus::kConnectors};
   if (statement.kind == "job") return Prepared{"SHOW", ShowJobs{}};
+  if (statement.kind == "warning") return Prepared{"SHOW", ShowStatus::kWarnings};
   if (statement.kind == "watermark") return Prepared{"SHOW", ShowStatus::kWatermarks};
   if (statement.kind == "waiting firing") return Prepared{"SHOW", ShowStatus::kWaitingFirings};
   if (statement.kind.empty()) {
