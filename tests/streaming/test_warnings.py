@@ -55,14 +55,14 @@ class Warnings(ClusterTest):
         (warning,) = node.request("/views/high")["warning_objects"]
         self.assertEqual((warning["id"], warning["title"]), (first_id(node), "Unreadable records"))
         node.query(f"{alter} ACKNOWLEDGE")
-        self.assertEqual(node.psql(STRICT, "TABLE twice", "SHOW VIEWS").stderr, "")
+        self.assertEqual(node.psql(STRICT, "SELECT * FROM twice", "SHOW VIEWS").stderr, "")
         self.assertEqual(node.request("/api/findings")["findings"], [])
         node.query("CREATE OR REPLACE MATERIALIZED VIEW high AS SELECT max(n) AS n FROM s")
         node.query("ALTER MATERIALIZED VIEW high RENAME TO top")
         node.restart()
         self.eventually(lambda: listed(node), [("low, top, twice", True)])
         node.query(f"{alter} REOPEN")
-        self.assertIn("skipped 1 record", node.psql("TABLE twice").stderr)
+        self.assertIn("skipped 1 record", node.psql("SELECT * FROM twice").stderr)
         node.query(f"{alter} ACKNOWLEDGE")
         node.produce_lines("t", [BAD])
         self.eventually(lambda: listed(node), [("low, top, twice", False)])
@@ -76,9 +76,9 @@ class Warnings(ClusterTest):
         self.create_warning(node)
         node.query("CREATE TABLE copied (n int)")
         for statement in (
-            "TABLE high",
+            "SELECT * FROM high",
             "SELECT count(*) FROM s",
-            "COPY (TABLE high) TO STDOUT",
+            "COPY (SELECT * FROM high) TO STDOUT",
             "BEGIN; DECLARE c CURSOR FOR SELECT * FROM high; FETCH 1 FROM c",
             "INSERT INTO copied SELECT n FROM s",
             "CREATE TABLE other AS SELECT n FROM high",
@@ -87,7 +87,7 @@ class Warnings(ClusterTest):
             done = node.psql(STRICT, statement)
             self.assertRegex(done.stderr, "ERROR: .*the result is incomplete: .*skipped 1 record", statement)
             self.assertEqual(done.stdout, "", statement)
-        self.assertEqual(node.query(STRICT, "TABLE copied"), [])
+        self.assertEqual(node.query(STRICT, "SELECT * FROM copied"), [])
         self.assertNotIn("other", node.objects())
         lookup = "SELECT n FROM high WHERE n = 7"  # its plan is cached after a few runs
         done = node.psql(*[lookup] * 20, STRICT, lookup)
@@ -106,7 +106,11 @@ class Warnings(ClusterTest):
             node.command("acl", "allow", "bob", "read", "topic", view)
         node.command("user", "add", "bob", "--password-file", node.work / "password")
         self.eventually(lambda: "high, low" in call(node, "/sql", "SHOW WARNINGS", "bob"))
-        for path, body in (("/sql", "SHOW WARNINGS"), ("/sql", "TABLE high"), (f"/sql?{SETTING}=true", "TABLE high")):
+        for path, body in (
+            ("/sql", "SHOW WARNINGS"),
+            ("/sql", "SELECT * FROM high"),
+            (f"/sql?{SETTING}=true", "SELECT * FROM high"),
+        ):
             seen = call(node, path, body, "bob")
             self.assertIn("skipped 1 record", seen)
             self.assertNotRegex(seen, f"secret|offset|twice|{first_id(node)}")
@@ -125,4 +129,4 @@ class Warnings(ClusterTest):
         self.eventually(lambda: listed(second), [("high, low, twice", False)])
         second.query(f"{alter} ACKNOWLEDGE")
         for node in (first, second):
-            self.eventually(lambda node=node: node.query(STRICT, "TABLE twice"), ["14"])
+            self.eventually(lambda node=node: node.query(STRICT, "SELECT * FROM twice"), ["14"])

@@ -150,8 +150,8 @@ Outline outline_of(std::string_view text) {
                         std::holds_alternative<MoveJobStatement>((*statement)->what) ||
                         std::holds_alternative<RestoreCatalogStatement>((*statement)->what) ||
                         (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->kind == "job" ||
-                                              shown->kind == "watermark" || shown->kind == "waiting firing" ||
-                                              shown->name.text.starts_with(kTopicsSchema)));
+                                              shown->kind == "watermark" || shown->kind == "warning" ||
+                                              shown->kind == "waiting firing" || shown->name.text.starts_with(kTopicsSchema)));
   }
   return outline;
 }
