@@ -27,6 +27,7 @@
 #include "weir/engine/status/mirror_watch.h"
 #include "weir/engine/status/object_flow.h"
 #include "weir/engine/status/object_warnings.h"
+#include "weir/engine/status/served_firings.h"
 #include "weir/engine/system/firing_sampler.h"
 #include "weir/engine/system/system_views.h"
 
@@ -76,6 +77,7 @@ struct Engine::State {
   Backtests backtests{context, store, privileges};
   QueryService queries{context, store, privileges, deployment, backtests};
   ViewReads view_reads{context, store, privileges, deployment};
+  ServedFirings firings{deployment};
   DashboardReader dashboards{context, store, privileges, deployment, queries};
   AlertTester alert_tester{context, store, privileges, deployment};
   DdlExecutor ddl{context, store, privileges, directory_import};
@@ -120,7 +122,7 @@ Task<Result<void>> Engine::open() {
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
-  state.system_views.start(*this, state.deployment);
+  state.system_views.start(*this, &state.firings);
   state.failover.limit_statements_after(stop);
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
     state.directory_export.check();
@@ -331,7 +333,7 @@ Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size
   for (const std::string& name : readable) {
     std::vector<alert::Firing> some;
     if (filter.key) {
-      WEIR_CO_TRY(some, co_await search_firings(&state.context, state.deployment, name, limit, filter));
+      WEIR_CO_TRY(some, co_await search_firings(&state.context, &state.firings, name, limit, filter));
       const streams::JobStatus status = state.deployment->status(name);
       for (alert::Firing& firing : some) explain_wait(firing, status, with_sources.contains(name));
     } else {

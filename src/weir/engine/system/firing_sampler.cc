@@ -12,21 +12,6 @@
 namespace weir::engine {
 namespace {
 
-// A co_await invalidates the result.
-const alert::FiringStore* served_firings(const DeploymentStatus& deployment, std::string_view name) {
-  const RunningJob* const job = deployment.serving(name);
-  const alert::AlertDataflow* const dataflow = job == nullptr ? nullptr : job->alert(name);
-  return dataflow == nullptr ? nullptr : &dataflow->firing_store();
-}
-
-bool is_alert_loading(const DeploymentReads& deployment, std::string_view name) {
-  const ObjectEntry* const entry = deployment.objects().entry(name);
-  if (entry == nullptr || entry->job == 0) return false;
-  if (const RunningJob* const job = deployment.serving(name)) return !job->is_open() && !job->has_failed();
-  const Result<void> loaded = deployment.check_loaded(name);
-  return loaded ? !deployment.status(name).failure : loaded.error().code() == ErrorCode::kUnavailable;
-}
-
 // Counts the work since the shard last ran other tasks.
 class FiringScanPace {
  public:
@@ -46,18 +31,18 @@ class FiringScanPace {
 
 Task<FiringSampler::Outcome> FiringSampler::refresh() {
   Names names;
-  for (const ObjectEntry& entry : deployment_->objects().file.objects) {
+  for (const ObjectEntry& entry : firings_->objects().file.objects) {
     if (entry.kind != sql::ObjectKind::kAlert || (only_ && !only_->contains(entry.name))) continue;
     // Such an alert could fire for its own firings, without end.
-    const sql::Catalog& catalog = deployment_->objects().catalog;
+    const sql::Catalog& catalog = firings_->objects().catalog;
     if (!sql::reads_firings(catalog, {entry.name}, sql::ReadDepth::kAllInputs)) names.insert(entry.name);
   }
   Outcome outcome;
   for (const std::string& name : names) {
-    deployment_->keep_loaded(name);
+    firings_->keep_loaded(name);
     const bool was_read = co_await refresh_alert(name);
     if (was_read) continue;
-    outcome.is_loading = outcome.is_loading || is_alert_loading(*deployment_, name);
+    outcome.is_loading = outcome.is_loading || firings_->is_loading(name);
     outcome.problem = fmt::format("the firings of alert \"{}\" are not loaded; see SHOW JOBS", name);
   }
   co_await remove_alerts_except(std::move(names));
@@ -66,7 +51,7 @@ Task<FiringSampler::Outcome> FiringSampler::refresh() {
 
 Task<bool> FiringSampler::refresh_alert(std::string name) {
   Alert& known = alerts_[name];
-  const alert::FiringStore* store = served_firings(*deployment_, name);
+  const alert::FiringStore* store = firings_->store_of(name);
   if (store == nullptr) co_return false;
   const alert::FiringStore::Revision revision = store->revision();
   if (known.revision.lock() == revision.lock()) co_return true;
@@ -77,7 +62,7 @@ Task<bool> FiringSampler::refresh_alert(std::string name) {
     refresh_range(name, *store, number, range);
     if (!pace.should_yield(std::max(before, range.size()))) continue;
     co_await runtime::yield(context_.env.executor);
-    store = context_.stop.stop_requested() ? nullptr : served_firings(*deployment_, name);
+    store = context_.stop.stop_requested() ? nullptr : firings_->store_of(name);
     if (store == nullptr) co_return false;
   }
   known.revision = revision;
@@ -126,12 +111,12 @@ void FiringSampler::replace_range(const std::string& name, Range& range, Range n
   if (!changed.empty() || !removed.empty()) rows_.apply_changes(std::move(changed), removed);
 }
 
-Task<Result<std::vector<alert::Firing>>> search_firings(EngineContext* context, CurrentReads deployment, std::string name,
+Task<Result<std::vector<alert::Firing>>> search_firings(EngineContext* context, const FiringSource* firings, std::string name,
                                                         size_t limit, alert::FiringFilter filter) {
   std::vector<alert::Firing> found;  // a heap with the oldest on top
   FiringScanPace pace;
   for (size_t number = 0; number < streams::kRanges; ++number) {
-    const alert::FiringStore* const store = served_firings(*deployment, name);
+    const alert::FiringStore* const store = firings->store_of(name);
     if (store == nullptr && number == 0) break;
     if (store == nullptr)
       co_return fail(ErrorCode::kUnavailable, fmt::format("alert \"{}\" was restarted during the search; try again", name));

@@ -15,7 +15,8 @@
 
 #include "weir/alert/firing/firing_store.h"
 #include "weir/engine/catalog/visible_objects.h"
-#include "weir/engine/job/deployment_reads.h"
+#include "weir/engine/context.h"
+#include "weir/engine/system/firing_source.h"
 #include "weir/engine/system/sampled_view.h"
 
 namespace weir::engine {
@@ -28,8 +29,8 @@ class FiringSampler {
   };
 
   // `only` restricts the rows to these alerts.
-  FiringSampler(EngineContext& context, CurrentReads deployment, SampledView& rows, std::optional<Names> only)
-      : context_(context), deployment_(deployment), rows_(rows), only_(std::move(only)) {}
+  FiringSampler(EngineContext& context, const FiringSource* firings, SampledView& rows, std::optional<Names> only)
+      : context_(context), firings_(firings), rows_(rows), only_(std::move(only)) {}
 
   Task<Outcome> refresh();
   // Removes all rows.
@@ -55,14 +56,14 @@ class FiringSampler {
   void replace_range(const std::string& name, Range& range, Range next, std::vector<SampledRow> changed);
 
   EngineContext& context_;
-  const CurrentReads deployment_;
+  const FiringSource* const firings_;
   SampledView& rows_;
   const std::optional<Names> only_;
   std::map<std::string, Alert> alerts_;
 };
 
 // The newest firings of an alert that match a filter with a key. Yields after each range. Errors: kUnavailable.
-Task<Result<std::vector<alert::Firing>>> search_firings(EngineContext* context, CurrentReads deployment, std::string name,
+Task<Result<std::vector<alert::Firing>>> search_firings(EngineContext* context, const FiringSource* firings, std::string name,
                                                         size_t limit, alert::FiringFilter filter);
 
 }  // namespace weir::engine

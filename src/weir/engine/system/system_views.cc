@@ -63,8 +63,8 @@ SystemViews::SystemViews(EngineContext& context, const ObjectStore& store)
 
 SystemViews::~SystemViews() = default;
 
-void SystemViews::start(const Engine& engine, CurrentReads deployment) {
-  deployment_ = deployment;
+void SystemViews::start(const Engine& engine, const FiringSource* firings) {
+  firings_ = firings;
   engine_ = &engine;
   started_at_ = context_.env.executor.now();
   for (const auto& [name, relation] : relations_) ensure_sampling(*relation);
@@ -152,7 +152,7 @@ Task<void> SystemViews::run_sampler(SystemViews* self, Relation* relation) {
 Task<void> SystemViews::run_firing_sampler(SystemViews* self, Relation* relation) {
   EngineContext& context = self->context_;
   runtime::Executor& executor = context.env.executor;
-  FiringSampler sampler(context, *self->deployment_, relation->rows, relation->scope);
+  FiringSampler sampler(context, self->firings_, relation->rows, relation->scope);
   const auto is_wanted = [&] { return relation->is_subscribed || executor.now() < relation->read_until; };
   for (Duration pause = 1ms; co_await runtime::sleep_until(executor, executor.now() + pause, context.stop.token());) {
     if (!is_wanted()) {

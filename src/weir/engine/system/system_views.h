@@ -18,7 +18,7 @@
 #include "weir/base/callback.h"
 #include "weir/engine/catalog/visible_objects.h"
 #include "weir/engine/context.h"
-#include "weir/engine/job/deployment_reads.h"
+#include "weir/engine/system/firing_source.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::admin {
@@ -39,7 +39,7 @@ class SystemViews {
   ~SystemViews();
 
   // Nothing is sampled before this call, so that all stored jobs can subscribe first.
-  void start(const Engine& engine, CurrentReads deployment);
+  void start(const Engine& engine, const FiringSource* firings);
   // Call it after EngineContext::stop was triggered.
   Task<void> close();
 
@@ -79,7 +79,7 @@ class SystemViews {
   EngineContext& context_;
   const ObjectStore& store_;
   const Engine* engine_ = nullptr;
-  std::optional<CurrentReads> deployment_;
+  const FiringSource* firings_ = nullptr;
   MonoTime started_at_;
   Callback<> on_ready_;
   std::unique_ptr<admin::RecordTimes> record_times_;
