@@ -9,7 +9,9 @@ BY_ROOM = "SELECT room, sensor, celsius FROM latest WHERE celsius > 30 KEY (room
 class AlertRowsTest(AlertTest):
     def define(self, query, options="", clauses=""):
         options = f"WITH ({options})" if options else ""
-        self.node.sql(f"CREATE OR REPLACE ALERT hot {options} AS {query} NOTIFY webhook(url => '{self.receiver.url}/') {clauses}")
+        return self.node.sql(
+            f"CREATE OR REPLACE ALERT hot {options} AS {query} NOTIFY webhook(url => '{self.receiver.url}/') {clauses}"
+        )
 
     def await_states(self, **states):
         self.eventually(self.states, sorted(states.items()))
@@ -46,6 +48,17 @@ class AlertRowsTest(AlertTest):
         self.node.sql("ALTER ALERT hot RESUME")
         self.await_states(a="withdrawn", b="sent")
         self.assertEqual((self.received(), self.entries("resolution")), (["b"], []))
+
+    def test_rows_that_disappeared_before_the_start(self):
+        """Property: a new alert neither counts nor sends a row whose removal is the last record of its input."""
+        self.node.sql("CREATE TABLE changes (sensor text, n int, at timestamptz, WATERMARK FOR at AS at - INTERVAL '2 seconds')")
+        self.node.sql(
+            "INSERT INTO changes SELECT s, n, now() - m * INTERVAL '1 minute'"
+            " FROM (VALUES ('a', 1, 30), ('b', 1, 25), ('a', -1, 20)) AS v (s, n, m) ORDER BY m DESC"
+        )
+        result = self.define("SELECT sensor FROM changes GROUP BY 1 HAVING sum(n) > 0", "on_resolve = 'withdraw'")
+        self.assertIn("sends 1 message at once", result["notice"])
+        self.await_states(a="withdrawn", b="sent")
 
     def test_withdraw_statement(self):
         """Property: it removes the matching messages that are pending, and no later one."""

@@ -250,7 +250,8 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   view_rows_.end();
   if (!has_event_time_) inheritance_.end_replay(until_);
   if (until_ >= inheritance_.replay_end() && !periods_.is_known()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
-  if (until_ >= inheritance_.replay_end()) outbox_.on_progress(clock_.is_idle() ? at.now : until_, at.now);
+  const TimestampUs unprocessed = std::min(rows_.first_deferred_tick().value_or(at.now), cut_rows_.next_tick().value_or(at.now));
+  outbox_.on_progress({until_, clock_.is_idle() ? std::max(until_, unprocessed - kTickUs) : until_, at.now});
   inheritance_.expire(until_);
   outbox_.mark_stored();
   last_epoch_at_ = at.now;

@@ -66,8 +66,11 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   Outbox& outbox() { return outbox_; }
   // For a backtest: no firing is missed, and `observer` gets the outcomes instead of the history and the outbox.
   void observe(FiringObserver& observer) { notifier_.observe(observer); }
-  // Makes an observed alert miss old firings, as a new alert does.
-  void miss_old_firings() { misses_when_observed_ = true; }
+  // Makes an observed alert miss old firings, as a new alert does. Firings that it could still withdraw stay in its store.
+  void miss_old_firings() {
+    misses_when_observed_ = true;
+    notifier_.keep_withdrawable();
+  }
   const TableLoads& table_loads() const { return loads_; }
   // Takes the silences, which apply from the next firing on, and the withdrawals of `changed`.
   void set_controls(const Definition& changed) {

@@ -369,7 +369,7 @@ void Notifier::send(FiringRecord& record, const Report& report, const Moment& at
 }
 
 void Notifier::finish(const FiringRecord& record, const Moment& at) {
-  if (observer_ != nullptr) {
+  if (observer_ != nullptr && !(keeps_pending_ && (record.is_open() || record.firing.state == Firing::State::kWithdrawn))) {
     firings_.erase_waiting(record.key());
     return observer_->on_outcome(firings_.to_firing(record), record.deliveries);
   }

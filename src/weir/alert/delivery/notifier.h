@@ -51,6 +51,8 @@ class Notifier {
 
   // From now on, an entry that reaches its outcome goes to `observer` instead of the history or the outbox.
   void observe(FiringObserver& observer) { observer_ = &observer; }
+  // Exempts the firings that on_resolve may withdraw.
+  void keep_withdrawable() { keeps_pending_ = definition_.policy.withdraws_on_resolve; }
   bool is_observed() const { return observer_ != nullptr; }
   // Stores an entry that has reached its outcome, and passes its messages to the outbox.
   void finish(const FiringRecord& record, const Moment& at);
@@ -127,6 +129,7 @@ class Notifier {
   Outbox& outbox_;
   streams::Table& metadata_;
   FiringObserver* observer_ = nullptr;
+  bool keeps_pending_ = false;
   NotifierState state_;
   std::set<Timer> timers_;
   std::vector<Silence> silences_;

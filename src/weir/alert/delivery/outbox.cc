@@ -5,15 +5,12 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/alert/delivery/transfer.h"
-#include "weir/alert/tick.h"
 #include "weir/base/assert.h"
 
 namespace weir::alert {
 namespace {
 
 constexpr std::string_view kNotRepeated = "not sent again, because it may already have reached ";
-
-constexpr int64_t kOutboxHoldMaxUs = 60'000'000;
 
 bool is_past_retry_time(const Firing& firing, const SendOutcome& outcome, TimestampUs now) {
   return std::chrono::microseconds(now - firing.updated_at) > outcome.retry_time;
@@ -64,11 +61,10 @@ bool is_wholly_withdrawn(const FiringRecord& record) {
   return record.firing.state == Firing::State::kWithdrawn && std::ranges::all_of(record.deliveries, &Delivery::is_withdrawn);
 }
 
-void Outbox::on_progress(TimestampUs time, TimestampUs now) {
-  if (!is_held_) return;
-  if (!held_since_) held_since_ = now;
-  is_held_ = time < *held_since_ + kTickUs && now < *held_since_ + kOutboxHoldMaxUs;
-  if (!is_held_) ready_signal_.notify_all();
+void Outbox::on_progress(const CatchUpHold::Progress& at) {
+  if (!definition_.policy.withdraws_on_resolve) return;
+  hold_.update(at);
+  if (!is_held() && !ready_.empty()) ready_signal_.notify_all();
 }
 
 bool Outbox::is_wanted(const MessageRef& ref) const {
@@ -103,7 +99,7 @@ void Outbox::on_restored() {
   ready_.clear();
   sequences_.clear();
   const std::vector<FiringKey> keys = firings_.pending_keys();
-  is_held_ = definition_.policy.withdraws_on_resolve && !keys.empty();
+  hold_ = {};
   std::vector<std::pair<int64_t, size_t>> order;
   for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i], false)->sequence, i);
   std::ranges::sort(order);
@@ -145,7 +141,7 @@ void Outbox::leave_sequence(const FiringRecord& record, size_t number) {
 }
 
 std::optional<Outbox::MessageRef> Outbox::next() {
-  if (is_held_ || ready_.empty()) return std::nullopt;
+  if (is_held() || ready_.empty()) return std::nullopt;
   const MessageRef ref = ready_.front();
   ready_.pop_front();
   return ref;

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "weir/alert/definition.h"
+#include "weir/alert/delivery/catch_up_hold.h"
 #include "weir/alert/delivery/sender.h"
 #include "weir/alert/firing/firing_store.h"
 #include "weir/runtime/wait_queue.h"
@@ -40,10 +41,9 @@ class Outbox {
   bool has_uncommitted() const { return !uncommitted_.empty(); }
   void on_durable(uint64_t epoch);
   void on_restored();
-  // With on_resolve = 'withdraw', the messages that are pending at the start are held until the alert has caught up, because
-  // their rows may have disappeared meanwhile. `time` is the event time that it has reached.
-  void on_progress(TimestampUs time, TimestampUs now);
-  bool is_held() const { return is_held_; }
+  void on_progress(const CatchUpHold::Progress& at);
+  // Whether next() returns nothing until the alert has caught up.
+  bool is_held() const { return definition_.policy.withdraws_on_resolve && hold_.is_active(); }
 
   struct MessageRef {
     FiringKey firing;
@@ -100,8 +100,7 @@ class Outbox {
   runtime::WaitQueue ready_signal_;
   bool has_changed_ = false;
   std::set<uint64_t> stopped_;  // the firings that are about to be withdrawn
-  bool is_held_ = false;
-  std::optional<TimestampUs> held_since_;
+  CatchUpHold hold_;
 };
 
 }  // namespace weir::alert

@@ -441,7 +441,7 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
   for (int64_t idle_us = 0; state->clock.has_records() && idle_us <= idle_max_us; idle_us += alert::kTickUs)
     state->add({.at = state->next_epoch(alert::tick_of(state->clock.newest()) + idle_us), .has_backtest_time = true});
   WEIR_CO_CHECK(co_await state->compute());
-  count.waiting = state->alert.firing_store().waiting_count();
+  count.add_stored(state->alert.firing_store());
   co_return count;
 }
 

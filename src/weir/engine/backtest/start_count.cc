@@ -10,6 +10,13 @@ void StartCount::on_outcome(alert::Firing, const std::vector<alert::Delivery>& d
   messages += static_cast<uint64_t>(std::ranges::count(deliveries, false, &alert::Delivery::is_complete));
 }
 
+void StartCount::add_stored(const alert::FiringStore& store) {
+  waiting = store.waiting_count();
+  for (const alert::FiringKey& key : store.pending_keys()) {
+    if (const auto record = store.find_open(key, false)) on_outcome({}, record->deliveries);
+  }
+}
+
 std::string start_text(const std::string& alert, const Result<StartCount>& count, bool is_dry_run) {
   const std::string subject = fmt::format("alert \"{}\" {}", alert, is_dry_run ? "would send" : "sends");
   const std::string_view remedy = is_dry_run ? ". To notify only new rows, use WITH (notify_existing = false)" : "";
