@@ -32,8 +32,10 @@ def call(node, path, body=None, user=None):
 
 
 def listed(node):
-    """The objects of each warning, and whether it is acknowledged."""
-    return [(row[2], bool(row[6])) for row in (line.split("|") for line in node.query("SHOW WARNINGS"))]
+    """The objects of each warning, and whether it is acknowledged: None if it cannot be, as while catching up."""
+    return [
+        (row[2], bool(row[6]) if row[5] == "t" else None) for row in (line.split("|") for line in node.query("SHOW WARNINGS"))
+    ]
 
 
 def first_id(node):
@@ -77,7 +79,7 @@ class Warnings(ClusterTest):
         node.query("CREATE TABLE copied (n int)")
         for statement in (
             "SELECT * FROM high",
-            "SELECT count(*) FROM s",
+            "SELECT count(n) FROM s",
             "COPY (SELECT * FROM high) TO STDOUT",
             "BEGIN; DECLARE c CURSOR FOR SELECT * FROM high; FETCH 1 FROM c",
             "INSERT INTO copied SELECT n FROM s",

@@ -267,7 +267,7 @@ TEST_F(LiveTest, streams_lists_and_reports_errors) {
   EXPECT_EQ(
       browser.panels["o"]["users"],
       "{\"name\":\"users\",\"kind\":\"materialized view\",\"rows\":1,\"state\":\"up to date\",\"reason\":null,\"warning\":null,"
-      "\"connector\":null,\"dead_letters\":null,\"job\":null,\"owner\":null}");
+      "\"connector\":null,\"dead_letters\":null,\"job\":null,\"owner\":null,\"topic\":null}");
   EXPECT_EQ(browser.resets.size(), 4u) << "a view that does not exist is omitted";
   engine.set("missing", 1, 1);
   engine.publish();

@@ -1,6 +1,7 @@
 #include "weir/node/sql/call_pool.h"
 
 #include "weir/runtime/close_timer.h"
+#include "weir/runtime/wait_queue.h"
 
 namespace weir::node {
 
