@@ -276,7 +276,7 @@ describe('editor', () => {
     await click(page, 'Open dashboard');
     await shows(page, /unexpected time format: 22\.12\.20 08:30/);
     await node.produce('cold', [{ Tag: '24.12.2020', Uhrzeit: '08:30', Raum: 'Labor', Grad: '9,5' }]);
-    await shows(page, /The newest rows have no value: Plasma since 18 Nov 2020[^]*the time is missing: datum/);
+    await shows(page, /the time is missing: datum[^]*The newest rows have no value: Plasma since 18 Nov 2020/);
 
     const { sql } = (await stored('cold')).panels[0];
     await page.goto(`${fixture.url}/alerts/new#${encodeURIComponent(`${sql}\nWHERE avg_grad > 8`)}`);
