@@ -25,7 +25,7 @@ constexpr Duration kWorkerCheckInterval = 50ms;
 // Work that two checks have seen running is slow. The pool has an additional thread for each piece of it, up to this number.
 constexpr size_t kSlowWorkersMax = 64;
 constexpr size_t kWorkerSignalStackBytes = 256 << 10;
-// A shard serves all users, so it gets five times the processor time of a worker that competes with it.
+// Workers have a lower scheduling priority than shards, which serve all users. On Linux, the ratio of CPU time is about 1 to 5.
 constexpr int kWorkerNiceIncrement = 7;
 
 constinit thread_local RealLoop* loop_of_worker = nullptr;
