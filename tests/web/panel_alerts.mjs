@@ -183,6 +183,46 @@ describe('alerts from panels', () => {
     await shows(page, /The newest rows are in the future/);
   });
 
+  // Fails if records with the same time or without one are not compared in their order, if a local time of an unknown zone counts
+  // as the future, if the end of the current window does, or if an invalid key is accepted.
+  test('a relation without a panel', async () => {
+    const row = (room, v, at) => ({ room, v, at });
+    const ahead = hours_ago(-9).slice(0, 19);
+    await node.produce('rooms', [row('hot', 1, ahead), row('tie', 50, ahead), row('none', 50), row('east', 50, hours_ago(1))]);
+    await node.produce('rooms', [row('hot', 50, ahead), row('tie', 1, ahead), row('none', 1), row('east', 1, ahead)]);
+    await node.produce('meters', [row('calm', 50, hours_ago(48)), row('calm', 1, hours_ago(0)), row('busy', 50, hours_ago(0))]);
+    await node.sql(`CREATE SOURCE rooms (room text, v int, at timestamp) WITH (topic = 'rooms');
+      CREATE SOURCE meters (room text, v int, at timestamptz, WATERMARK FOR at AS at - INTERVAL '3 days') WITH (topic = 'meters');
+      CREATE MATERIALIZED VIEW peaks AS SELECT window_end, room, max(v) AS v FROM TUMBLE(meters, at, INTERVAL '1 day') GROUP BY 1, 2`);
+    await go('/alerts/new');
+    await fill(page, 'View, source', 'rooms');
+    await fill(page, 'Compare only', true);
+    await fill(page, 'Value', '3,5');
+    await shows(page, /Enter the value as a number/);
+    const rooms = async (fields) => {
+      const [, query] = / AS\s+(WITH panel[^]*)\s+KEY /.exec(await statement(fields));
+      return (await node.sql(query)).map(([name]) => name).join();
+    };
+    assert.equal(await rooms({ Value: '35', To: 'ops@plant.example' }), 'hot');
+    await fill(page, 'View, source', 'topics.rooms');
+    assert.equal(await rooms({ 'Compare only': true }), 'hot');
+    await node.sql(await statement({ Name: 'of_topic' }));
+    await node.sql('REFRESH MATERIALIZED VIEW peaks');
+    await fill(page, 'View, source', 'peaks');
+    await shows(page, /the latest window_end/);
+    assert.equal(await rooms({}), 'busy');
+    assert.equal(await rooms({ room: false }), 'peaks');
+    for (const key of [['none'], [1], 'v']) {
+      const body = JSON.stringify({ panel: { kind: 'table', sql: 'SELECT 1', columns: [{ name: 'v' }] }, choice: { key } });
+      const response = await fetch(`${node.url}/api/panel-alert`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body,
+      });
+      assert.match((await response.json()).error, /key must be/);
+    }
+  });
+
   // Fails if an alert stays silent when it has nothing to compare, or if a usual gap or a series that never had values fires.
   test('a renamed value field', async () => {
     const row = (tank, hours, fields) => ({ tank, at: hours_ago(hours), ...fields });

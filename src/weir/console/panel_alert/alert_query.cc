@@ -18,6 +18,7 @@ namespace {
 
 using Names = std::vector<std::string>;
 using Columns = std::vector<WatchedColumn>;
+using columnar::TypeKind;
 using sql::ColumnRole;
 using sql::print_name;
 using sql::print_string;
@@ -26,6 +27,7 @@ constexpr int64_t kOneDayMs = 86'400'000;
 // A condition on now() before the search for the latest record would keep every record in memory, so it applies to these only.
 constexpr int kNewestRows = 100;
 constexpr int kNullRowsMin = 3;  // so that one empty cell after a pause does not fire
+constexpr std::string_view kOffsetColumn = "_offset";
 
 std::unexpected<Error> problem(std::string text) { return fail(ErrorCode::kInvalidArgument, std::move(text)); }
 
@@ -55,13 +57,11 @@ std::string first_rows(const Names& names, const std::string& from, const Names&
   return fmt::format("SELECT DISTINCT ON ({0}) {1} FROM {2} ORDER BY {0}, {3}", list(key), list(names), from, order);
 }
 
-bool is_float(const WatchedColumn& column) { return column.type == "real" || column.type == "double precision"; }
+bool has_floats(const WatchedColumn& column) { return columnar::is_float(column.type); }
 
 // The constant with which a column is compared. A real would be widened to match a number.
 Result<std::string> constant_for(const WatchedColumn& column, const std::string& value) {
-  const std::string& type = column.type;
-  const bool is_exact = type == "smallint" || type == "integer" || type == "bigint" || type.starts_with("numeric");
-  if ((!is_exact && !is_float(column)) || type.ends_with(']')) {
+  if (!columnar::is_number(column.type)) {
     if (value.empty()) return problem("Enter a value.");
     return print_string(value);
   }
@@ -69,7 +69,7 @@ Result<std::string> constant_for(const WatchedColumn& column, const std::string&
   const std::string digits = number.substr(number.starts_with('-') || number.starts_with('+') ? 1 : 0);
   const sql::Token token = sql::first_token(digits);
   if (token.kind != sql::TokenKind::kNumber || token.text != digits) return problem("Enter the value as a number, such as 7.5.");
-  return type == "real" ? print_string(number) : number;
+  return column.type == TypeKind::kFloat4 ? print_string(number) : number;
 }
 
 // The expressions for the time of a point.
@@ -84,10 +84,11 @@ struct PointTime {
   std::string order = {};
 };
 
-PointTime time_of(const WatchedColumn& column, const std::string& zone) {
+PointTime time_of(const WatchedColumn& column, const std::string& known_zone) {
+  const std::string zone = known_zone.empty() ? "UTC" : known_zone;
   const sql::TimeBins bins = column.description.bins.value_or(sql::TimeBins());
   const std::string name = print_name(column.name);
-  const bool has_zone = column.type.contains("with time zone") || column.type == "timestamptz";
+  const bool has_zone = column.type == TypeKind::kTimestamptz;
   PointTime time{column.name, column.description.is_key, bins.months * 31 * kOneDayMs + bins.us / 1000};
   time.instant = has_zone ? name : fmt::format("({}::timestamp AT TIME ZONE {})", name, print_string(zone));
   const std::string length = bins.months > 0 ? fmt::format("INTERVAL '{} months'", bins.months)
@@ -101,8 +102,10 @@ PointTime time_of(const WatchedColumn& column, const std::string& zone) {
   time.end = time.instant;
   if (time.length_ms > 0 && !bins.is_end)
     time.end = time.length_ms % kOneDayMs == 0 ? after(length) : time.instant + " + " + length;
-  time.earliest = time.instant + (bins.is_end ? " - " + length : "") + " - INTERVAL '5 minutes'";
-  time.expiry = time.length_ms == 0 && column.type == "date" ? after("INTERVAL '1 day'") : time.end;
+  // A local time can also be ahead by its unknown offset.
+  time.earliest = fmt::format("{}{} - INTERVAL '{}'", time.instant, bins.is_end ? " - " + length : "",
+                              has_zone || !known_zone.empty() ? "5 minutes" : "14 hours");
+  time.expiry = time.length_ms == 0 && column.type == TypeKind::kDate ? after("INTERVAL '1 day'") : time.end;
   time.order = name + " DESC NULLS LAST";
   return time;
 }
@@ -137,7 +140,7 @@ class Writer {
   }
 
   bool hides_old_rows() const { return has_time() && panel_.kind->time != sql::PanelTime::kIgnored; }
-  bool has_series() const { return !series_.empty(); }
+  bool has_series() const { return !request_.key.value_or(series_).empty(); }
 
   // The default is first. A count or a sum starts from zero in each interval, which must neither fire a lower limit nor resolve
   // an upper one.
@@ -146,8 +149,7 @@ class Writer {
     if (time_.length_ms == 0) return is_list() ? std::vector{kAny, kLatest} : std::vector{kLatest};
     if (std::ranges::none_of(compared_, [](const WatchedColumn& one) { return one.description.is_sum; }))
       return {kLatest, kEarly, kComplete};
-    return request_.comparison.starts_with('>') ? std::vector{kEarly, kComplete, kLatest}
-                                                : std::vector{kComplete, kEarly, kLatest};
+    return is_upper_limit() ? std::vector{kEarly, kComplete, kLatest} : std::vector{kComplete, kEarly, kLatest};
   }
 
   Result<AlertQuery> threshold() {
@@ -160,7 +162,8 @@ class Writer {
     const std::string missing = request_.null_minutes > 0 && point != kAny ? series_without_values(value.name) : "";
     if (request_.is_total) add_totals(value.name);
     WEIR_TRY(const std::string constant, constant_for(value, request_.value));
-    const std::string condition = fmt::format("{} {} {}", print_name(value.name), request_.comparison, constant);
+    const std::string_view sign = kComparisonSigns[static_cast<size_t>(request_.comparison)];
+    const std::string condition = fmt::format("{} {} {}", print_name(value.name), sign, constant);
     if (point != kAny) {
       WEIR_CHECK(check_range(point));
       add_latest_points(point, value.name, condition);
@@ -170,7 +173,7 @@ class Writer {
     if (point == kAny && bound_.is_append_only && !request_.is_total)
       return AlertQuery{text_ + "\n  " + matching.sql, matching.key};
     add("matching", matching.sql);
-    const std::string worst = print_name(value.name) + (request_.comparison.starts_with('<') ? "" : " DESC");
+    const std::string worst = print_name(value.name) + (is_lower_limit() ? "" : " DESC");
     const std::string order = has_time() ? time_.order + ", " + worst : worst;
     return AlertQuery{text_ + "\n  " + first_rows(merged(matching.key, names_), last_, matching.key, order), matching.key};
   }
@@ -189,8 +192,9 @@ class Writer {
                            time_.earliest, list(series_, {"NULL"})));
     return AlertQuery{fmt::format("{}\n  SELECT {}, max({}) AS {} FROM due{}\n  HAVING {}coalesce(max({}), '0001-01-01') < now() "
                                   "- INTERVAL '{} minutes'",
-                                  text_, has_series() ? list(series_) : title(), at, unused_name("last_point", names_),
-                                  group_by(series_), has_series() ? "" : "count(*) > 0 AND ", time_.end, request_.minutes),
+                                  text_, has_series() ? list(series_) : title(), at,
+                                  unused_name(panel_.is_relation ? "last_event" : "last_point", names_), group_by(series_),
+                                  has_series() ? "" : "count(*) > 0 AND ", time_.end, request_.minutes),
                       key()};
   }
 
@@ -200,11 +204,18 @@ class Writer {
   bool is_list() const {
     return panel_.kind->columns == sql::PanelColumns::kAny && panel_.kind->time == sql::PanelTime::kIgnored;
   }
+  bool is_upper_limit() const { return request_.comparison == Comparison::kAbove || request_.comparison == Comparison::kAtLeast; }
+  bool is_lower_limit() const { return request_.comparison == Comparison::kBelow || request_.comparison == Comparison::kAtMost; }
   bool has_time() const { return !time_.name.empty(); }
+  // The records of a batch often have the same time, and some have none.
+  bool orders_by_offset() const { return panel_.is_relation && !request_.is_absence && is_among(names_, kOffsetColumn); }
+  std::string newest_first() const { return time_.order + (orders_by_offset() ? fmt::format(", {} DESC", kOffsetColumn) : ""); }
   bool has_range() const { return hides_old_rows() && request_.last_ms > 0; }
   Names times() const { return has_time() ? Names{time_.name} : Names(); }
   // Without a series, the title of the panel is the key.
-  Names key() const { return has_series() ? series_ : Names{unused_name("panel", names_)}; }
+  Names key() const {
+    return has_series() ? request_.key.value_or(series_) : Names{unused_name(panel_.is_relation ? "relation" : "panel", names_)};
+  }
   std::string title() const { return print_string(panel_.title) + " AS " + key().front(); }
 
   void add(std::string name, const std::string& query) {
@@ -215,7 +226,8 @@ class Writer {
   std::string newest_rows(const Names& names, const std::string& from, const std::string& groups, int count) const {
     return fmt::format(
         "SELECT {0} FROM (\n    SELECT {0}, row_number() OVER ({1}ORDER BY {2}) AS {3}\n    FROM {4}) AS ranked WHERE {3} <= {5}",
-        list(names), groups.empty() ? "" : "PARTITION BY " + groups + " ", time_.order, unused_name("place", names), from, count);
+        list(names), groups.empty() ? "" : "PARTITION BY " + groups + " ", newest_first(), unused_name("place", names), from,
+        count);
   }
 
   // Makes a series of each compared column if there are several.
@@ -227,7 +239,7 @@ class Writer {
     Names cells;
     for (const WatchedColumn& column : compared_) {
       labels.push_back(print_string(column.name));
-      cells.push_back(print_name(column.name) + (column.type == "boolean" ? "::int" : ""));
+      cells.push_back(print_name(column.name) + (column.type == TypeKind::kBoolean ? "::int" : ""));
     }
     const Names kept = merged(times(), series_);
     const std::string items =
@@ -235,9 +247,9 @@ class Writer {
     add("points", fmt::format("SELECT {} FROM {}", list(kept, {items}), last_));
     names_ = merged(kept, {label, value});
     series_.push_back(label);
-    if (std::ranges::any_of(compared_, &WatchedColumn::is_padded) && std::ranges::none_of(compared_, is_float))
+    if (std::ranges::any_of(compared_, &WatchedColumn::is_padded) && std::ranges::none_of(compared_, has_floats))
       padded_.push_back(value);
-    return {.name = value, .type = "numeric"};
+    return {.name = value, .type = TypeKind::kNumeric};
   }
 
   void add_totals(const std::string& value) {
@@ -248,7 +260,7 @@ class Writer {
       names_ = merged(groups, {value});
     };
     // A stack has only one of the rows with the same time and series.
-    if (has_time() && !time_.is_key) aggregate("extremes", request_.comparison.starts_with('<') ? "min" : "max");
+    if (has_time() && !time_.is_key) aggregate("extremes", is_lower_limit() ? "min" : "max");
     series_ = axis_;
     aggregate("totals", "sum");
   }
@@ -287,15 +299,16 @@ class Writer {
     if (has_range()) filters.push_back(time_.expiry + " > " + range_start_sql(request_.last_ms));
     // A row from a fast clock would remain the latest, and hide the real ones. Until it is due, it counts only if it matches.
     const std::string& due = point == kLatest ? time_.earliest : time_.end;
+    const std::string counts = condition + (orders_by_offset() ? " OR " + print_name(time_.name) + " IS NULL" : "");
     filters.push_back(point == kComplete
                           ? due + " <= now()"
-                          : fmt::format("CASE WHEN {} THEN TIMESTAMPTZ '0001-01-01' ELSE {} END <= now()", condition, due));
+                          : fmt::format("CASE WHEN {} THEN TIMESTAMPTZ '0001-01-01' ELSE {} END <= now()", counts, due));
     // The matching rows are a group of their own, so no number of future rows displaces them.
     if (point == kLatest && !time_.is_key && !has_range())
       add("newest", newest_rows(names_, last_, list(series_, {condition}), kNewestRows));
     add("due_points", fmt::format("SELECT {} FROM {}\n    WHERE {}", list(names_), last_, fmt::join(filters, "\n      AND ")));
     // The chart may show any of the rows with the latest time.
-    std::string order = fmt::format("{}, ({}) DESC", time_.order, condition);
+    std::string order = fmt::format("{}, ({}) DESC", newest_first(), condition);
     if (point != kComplete) {
       // The current rows are preferred, so that one matching row in the far future does not keep its key firing.
       const std::string priority = unused_name("priority", names_);
@@ -307,6 +320,7 @@ class Writer {
       order = priority + ", " + order;
     }
     add("latest_points", first_rows(names_, last_, series_, order));
+    if (orders_by_offset() && value != kOffsetColumn && !is_among(key(), kOffsetColumn)) std::erase(names_, kOffsetColumn);
   }
 
   // `missing` is the result of series_without_values(), or empty.

@@ -59,6 +59,14 @@ class PanelAlertFields {
     if (items.size() > kItemsMax) reject(name, fmt::format("at most {} items", kItemsMax));
     return items;
   }
+  std::vector<std::string> texts(std::string_view name) const {
+    std::vector<std::string> found;
+    for (const PanelAlertFields& item : list(name)) {
+      if (item.object_->kind != kText) reject(name, "an array of strings");
+      found.push_back(http::sanitize_utf8(item.object_->text));
+    }
+    return found;
+  }
   void reject(std::string_view name, std::string_view expected) const {
     if (error_->empty()) *error_ = fmt::format("{} must be {}", name, expected);
   }
@@ -81,9 +89,16 @@ class PanelAlertFields {
 constexpr int64_t kWatchedLengthMaxMs = 120'000'000'000'000;  // 3,800 years
 constexpr int64_t kWatchedMonthsMax = 45'600;
 
+// `name` is a result of columnar::name_of(). A type that is not known is compared like text.
+columnar::TypeKind watched_type_of(std::string_view name) {
+  if (name.ends_with(']')) return columnar::TypeKind::kArray;
+  return columnar::find_type_kind(name.substr(0, name.find('('))).value_or(columnar::TypeKind::kUnknown);
+}
+
 WatchedColumn watched_column_of(const PanelAlertFields& fields) {
-  WatchedColumn column{.name = fields.text("name"), .type = fields.text("type")};
-  column.is_padded = column.type == "numeric" && !fields.has("scale");
+  const std::string type = fields.text("type");
+  WatchedColumn column{.name = fields.text("name"), .type = watched_type_of(type)};
+  column.is_padded = column.type == columnar::TypeKind::kNumeric && !type.contains('(') && !fields.has("scale");
   using enum sql::ColumnRole;
   for (const sql::ColumnRole role : {kTime, kAxis, kSeries, kValue}) {
     if (fields.text("role") == sql::role_name(role)) column.description.role = role;
@@ -105,7 +120,8 @@ WatchedPanel watched_panel_of(const PanelAlertFields& fields) {
   if (panel.kind == nullptr) fields.reject("kind", "a kind of panel, such as line");
   panel.title = fields.text("title");
   panel.sql = fields.text("sql");
-  panel.time_zone = fields.has("time_zone") ? fields.text("time_zone") : "UTC";
+  panel.is_relation = fields.flag("is_relation");
+  panel.time_zone = fields.has("time_zone") || panel.is_relation ? fields.text("time_zone") : "UTC";
   panel.is_renamed = fields.flag("is_renamed");
   panel.is_append_only = fields.flag("is_append_only");
   std::set<std::string> names;
@@ -123,7 +139,6 @@ WatchedPanel watched_panel_of(const PanelAlertFields& fields) {
 
 Result<PanelAlertRequest> parse_panel_alert_request(std::string_view body) {
   constexpr std::string_view kModes[] = {"threshold", "absence"};
-  constexpr std::string_view kComparisons[] = {">", ">=", "<", "<=", "=", "<>"};
   WEIR_TRY(const codec::JsonValue json, codec::parse_json(body));
   std::string error;
   const PanelAlertFields fields(&json, &error);
@@ -132,9 +147,15 @@ Result<PanelAlertRequest> parse_panel_alert_request(std::string_view body) {
   request.is_absence = fields.index("mode", kModes) == 1;
   const PanelAlertFields choice = fields.object("choice");
   request.column = choice.text("column");
-  if (!request.column.empty() && std::ranges::count(request.panel.columns, request.column, &WatchedColumn::name) == 0)
-    choice.reject("column", "a column of the panel");
-  request.comparison = kComparisons[choice.index("comparison", kComparisons)];
+  const auto is_column = [&](const std::string& name) {
+    return std::ranges::count(request.panel.columns, name, &WatchedColumn::name) > 0;
+  };
+  if (!request.column.empty() && !is_column(request.column)) choice.reject("column", "a column of the panel");
+  if (choice.has("key") && !request.is_absence) {
+    request.key = choice.texts("key");
+    if (!std::ranges::all_of(*request.key, is_column)) choice.reject("key", "columns of the panel");
+  }
+  request.comparison = static_cast<Comparison>(choice.index("comparison", kComparisonSigns));
   request.value = choice.text("value");
   if (choice.has("point")) request.point = static_cast<ComparedPoint>(choice.index("point", kComparedPointNames));
   request.is_total = choice.flag("is_total");

@@ -13,7 +13,7 @@ interface Subject {
 }
 
 // A script or a SHOW statement cannot be a panel's query, and is described by the names and types of its columns.
-const describe_result = async ({ kind, sql, columns }: Subject, stop: AbortSignal): Promise<Column[] | string> => {
+export const describe_result = async ({ kind, sql, columns }: Subject, stop?: AbortSignal): Promise<Column[] | string> => {
   const by_types = `SELECT ${columns.map(({ name, type }) => `NULL::${type} AS ${quoted(name)}`).join(', ')} FROM generate_series(1, 2)`;
   const data = new DashboardData();
   for (const query of embedding_error(sql) == null ? [trim_query(sql), by_types] : [by_types]) {

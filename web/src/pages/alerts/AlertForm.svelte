@@ -51,7 +51,7 @@
   let mode = $state<Mode>(untrack(() => condition?.mode ?? (initial.query ? 'sql' : 'threshold')));
   let columns = $state.raw<string[]>([]);
   let error = $state<string | null>(null);
-  let is_waiting = $state(false); // for the query of a panel
+  let is_waiting = $state(false); // for the node to write the query
   let is_saving = $state(false);
   let is_testing = $state(false);
   let tested = $state.raw<TestResult[]>([]);
@@ -151,7 +151,7 @@
       {#if condition}
         <PanelFields {mode} {condition} change={use} wait={(next) => (is_waiting = next)} />
       {:else}
-        <ConditionFields {mode} change={use} />
+        <ConditionFields {mode} change={use} wait={(next) => (is_waiting = next)} />
       {/if}
       {#if mode === 'sql'}
         <Field label="Query" hint="The alert fires for each new row.">

@@ -2,15 +2,23 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import Field from '../../parts/Field.svelte';
-  import { get_json } from '../../lib/api.js';
+  import { describe_result } from '../../dashboards/chart/described.svelte.js';
   import { is_number, type Column } from '../../lib/query.js';
   import { live } from '../../live/live.svelte.js';
   import { kObjects, object } from '../../live/objects.svelte.js';
   import { columns_of, kTopicNames, relations } from '../sql/relations.js';
   import ColumnChoice from './ColumnChoice.svelte';
-  import { is_time, kComparisons, query_of, type Condition, type Mode, type Query } from './condition.js';
+  import { kComparisons, lag_query, relation_request, type Condition, type Mode, type Query } from './condition.js';
+  import { follow_query } from './panel_choice.js';
 
-  let { mode, change }: { mode: Mode; change: (query: Query | null) => void } = $props();
+  interface Props {
+    mode: Mode;
+    change: (query: Query | null) => void;
+    wait: (is_waiting: boolean) => void; // for the query of the current choices
+  }
+  let { mode, change, wait }: Props = $props();
+
+  const is_time = ({ type }: Column): boolean => type.startsWith('timestamp');
 
   $effect(() => live.subscribe([kObjects, kTopicNames]));
   const choices = $derived(relations().filter(({ kind }) => kind !== 'dashboard'));
@@ -28,24 +36,26 @@
     group: '',
   });
   let columns = $state.raw<Column[] | null>([]); // null while they are loaded
+  let problem = $state<string>();
   const has_records = $derived(columns?.some(({ name }) => name === '_offset') ?? false);
   const times = $derived(columns?.filter(is_time) ?? []);
 
-  // The key columns of a materialized view; none for other relations.
-  const key_of = async (relation: string): Promise<string[]> => {
-    const name = relation.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"');
-    if (object(name)?.kind !== 'materialized view') return [];
-    const view = await get_json<{ key: string[] }>(`/views/${encodeURIComponent(name)}?limit=1`);
-    return 'value' in view ? view.value.key : [];
+  // The columns of a materialized view come with its key and its intervals.
+  const described = async (relation: string): Promise<Column[]> => {
+    const columns = await columns_of(relation);
+    if (object(relation.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"'))?.kind !== 'materialized view') return columns;
+    const found = await describe_result({ kind: 'table', sql: `SELECT * FROM ${relation}`, columns });
+    // A view without a key is identified by all its columns.
+    return typeof found === 'string' || found.every(({ is_key }) => is_key) ? columns : found;
   };
 
   const choose = async (relation: string) => {
     chosen.relation = relation;
     columns = null;
-    const [found, row_key] = await Promise.all([columns_of(relation), key_of(relation)]);
+    const found = await described(relation);
     if (relation !== chosen.relation) return;
     const own = found.filter(({ name }) => !name.startsWith('_'));
-    const view_key = row_key.length < found.length ? row_key : []; // a view without a key is identified by all its columns
+    const view_key = found.filter(({ is_key }) => is_key).map(({ name }) => name);
     chosen.window = found.find((one) => (is_time(one) || one.type === 'date') && view_key.includes(one.name))?.name ?? '';
     chosen.series = view_key.filter((name) => name !== chosen.window && !/^window_(start|end)$/.test(name));
     chosen.column =
@@ -63,9 +73,18 @@
   };
 
   $effect(() => {
-    if (mode === 'sql') return;
-    const query = query_of(mode, chosen, columns ?? []);
-    untrack(() => change(query));
+    const request = mode === 'sql' || mode === 'lag' ? null : relation_request(mode, chosen, columns ?? []);
+    problem = undefined;
+    wait(request != null);
+    if (request) {
+      return follow_query(request, (result) => {
+        problem = result.problem;
+        change(problem ? null : { query: result.query!, key: result.key! });
+        wait(false);
+      });
+    }
+    const query = mode === 'lag' ? lag_query(chosen) : null;
+    if (mode !== 'sql') untrack(() => change(query));
   });
 </script>
 
@@ -121,4 +140,5 @@
   {:else if columns && chosen.relation}
     <p class="note warn">The columns of {chosen.relation} could not be determined. A topic needs at least one record.</p>
   {/if}
+  {#if problem}<p class="note warn" role="status">{problem}</p>{/if}
 {/if}

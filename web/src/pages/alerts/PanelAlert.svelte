@@ -7,11 +7,12 @@
   import { bound_value } from '../../dashboards/variables.js';
   import { browser_zone } from '../../dashboards/zone.js';
   import AlertForm from './AlertForm.svelte';
-  import { unused_name } from './condition.js';
   import { new_definition, type Definition } from './definition.js';
   import { default_choice, type PanelCondition, type WatchedPanel } from './panel_choice.js';
 
   let { query }: { query: URLSearchParams } = $props();
+
+  const unused_name = (name: string, taken: string[]): string => (taken.includes(name) ? unused_name(`${name}_`, taken) : name);
 
   const data = new DashboardData();
   let form = $state.raw<{ condition: PanelCondition; initial: Definition } | null>(null);

@@ -4,7 +4,7 @@
   import Field from '../../parts/Field.svelte';
   import { kPresets, span_title } from '../../dashboards/selection.js';
   import { kComparisons, type Mode, type Query } from './condition.js';
-  import { panel_query, with_role, type PanelCondition, type PanelQuery } from './panel_choice.js';
+  import { follow_query, with_role, type PanelCondition, type PanelQuery } from './panel_choice.js';
 
   interface Props {
     mode: Mode;
@@ -42,14 +42,11 @@
     wait(mode !== 'sql');
     if (mode === 'sql') return;
     const request = { mode, choice: { ...choice }, panel };
-    let is_current = true;
-    void panel_query(request).then((response) => {
-      if (!is_current) return;
-      result = 'value' in response ? response.value : { ...result, problem: response.error };
+    return follow_query(request, (made) => {
+      result = { ...result, problem: undefined, ...made };
       change(result.problem ? null : { query: result.query!, key: result.key!, panel: JSON.stringify(request) });
       wait(false);
     });
-    return () => (is_current = false);
   });
 </script>
 

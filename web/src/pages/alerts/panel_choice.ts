@@ -51,8 +51,14 @@ export interface PanelQuery {
   key?: string[];
 }
 
-export const panel_query = (condition: unknown): Promise<ApiResult<PanelQuery>> =>
-  send_json('POST', '/api/panel-alert', condition);
+const panel_query = (condition: unknown): Promise<ApiResult<PanelQuery>> => send_json('POST', '/api/panel-alert', condition);
+
+// Requests a query. The result is dropped if the returned function is called first, as by an effect that runs again.
+export const follow_query = (condition: unknown, use: (result: Partial<PanelQuery>) => void): (() => void) => {
+  let is_current = true;
+  void panel_query(condition).then((made) => is_current && use('value' in made ? made.value : { problem: made.error }));
+  return () => (is_current = false);
+};
 
 const parsed = (text = ''): Partial<PanelCondition> | null => {
   try {
