@@ -11,12 +11,28 @@ const kTable = 'customers_who_agreed_to_receive_offers';
 const kViews = Array.from({ length: 48 }, (_, i) => `weekly_purchases_${i}_by_customer`);
 const daily = (last) => `SELECT date_trunc('day', now() - n * INTERVAL '1 day') AS day, sum(n + 1) AS orders
   FROM generate_series(${last}, 3) n GROUP BY 1`;
+const kDays = `(${daily(0)}) AS days`;
+const filtered = (...conditions) =>
+  `SELECT ${conditions.map((condition, i) => `sum(orders) FILTER (WHERE ${condition}) AS n${i}`)} FROM ${kDays}`;
+const kLagged = `SELECT day, orders, lag(orders) OVER (ORDER BY day) AS before FROM ${kDays} ORDER BY day DESC LIMIT 1`;
+// Ways to compare two periods, each with what its panel shows.
+const kComparisons = [
+  [`AS ${daily(0)}`, /1 Partial day\. Down 3 /],
+  [`AS ${daily(1)}`, /2 Down 2 /],
+  [`AS ${filtered('day >= current_date', 'day::date = current_date - 1')}`, /1 Partial day\. Down 1 /],
+  [`AS ${filtered('now()::date = day::date', 'day < current_date')}`, /1 Partial day\. Down 8 /],
+  [`AS ${filtered("day >= date_trunc('week', now())", 'true')}`, /\d Partial week\. /],
+  [`AS ${filtered('day >= current_date - 1 AND day < current_date', 'day = current_date - 2')}`, /2 Down 1 /],
+  [`AS ${filtered('day >= current_date', "day >= current_date - 1 AND day <= now() - INTERVAL '1 day'")}`, /1 Down 1 /],
+  [`WITH (previous = 'before') AS ${kLagged}`, /1 Partial day\. Down 1 /],
+  [`WITH (previous = 'before') AS ${kLagged} OFFSET 1`, /2 Down 1 /],
+  [`AS ${kLagged}`, /orders 1 before 2 Includes a partial day/],
+];
 const kObjects = `CREATE TABLE ${kTable} (id int PRIMARY KEY, city text);
   ${kViews.map((name, i) => `CREATE VIEW ${name} AS SELECT id FROM ${kViews[i - 6] ?? kTable};`).join('\n')}
   CREATE DASHBOARD sales WITH (time_zone = 'UTC') (
     variable top int DEFAULT 5,
-    number 'Today' AS ${daily(0)},
-    number 'Yesterday' AS ${daily(1)},
+    ${kComparisons.map(([query], i) => `number 'Days ${i}' ${query}`)},
     line 'Shops' AS SELECT x, 's' || s AS shop, CASE WHEN s = :top THEN 100 ELSE s END AS orders
       FROM generate_series(1, 3) x, generate_series(1, 5) s)`;
 
@@ -74,11 +90,10 @@ describe('legibility', () => {
     await until(page, () => document.querySelectorAll('.graph path.on').length === 9, 'one chain is traced');
   });
 
-  // Fails if a day in progress is not marked, or a whole day is.
+  // Fails if a day in progress is not marked, or if whole days or equal parts of two days are.
   test('a partial day', async () => {
     await page.goto(fixture.url + '/dashboards/sales');
-    await panel_shows(page, 'Today', /1 Partial day\. Down 3 /);
-    await panel_shows(page, 'Yesterday', /2 Down 2 /);
+    for (const [i, [, shown]] of kComparisons.entries()) await panel_shows(page, `Days ${i}`, shown);
   });
 
   // Fails if the largest series is dotted because of its name, or because it was small at first.

@@ -33,6 +33,7 @@
   let { panel, result: queried, range = 'all', alerts, time_zone, choose, select, create_alert, tools }: Props = $props();
 
   const kLowPanel = 2; // rows: there is no room for a warning below the body
+  const kNarrowPanel = 4; // columns: there is no room for a note beside the title
 
   const id = $props.id();
   let element = $state<HTMLElement>();
@@ -48,6 +49,7 @@
   const annotations = $derived(alerts?.length ? annotations_of(alerts, columns, rows, time_zone) : undefined);
   const warning = $derived(own_warnings(result));
   const is_low = $derived(size_of(panel).height <= kLowPanel);
+  const has_note_below = $derived(!is_low && size_of(panel).width <= kNarrowPanel);
   const has_time = $derived(has_time_axis(columns));
   const shows_range = $derived(has_time && !['table', 'text', 'funnel'].includes(panel.kind));
   const ignores_range = $derived(range !== 'all' && columns.length > 0 && !panel.uses_time_range && !shows_range);
@@ -58,6 +60,8 @@
 </script>
 
 {#snippet warnings()}<p class="warnings note warn" title={warning}><Icon name="warn" /><span>{warning}</span></p>{/snippet}
+{#snippet unranged()}<span class="unranged note" title="The time range does not apply to this panel.">Ignores range</span
+  >{/snippet}
 
 <section class="s panel" class:stale={live.epoch?.stopped} role="group" aria-labelledby={id} bind:this={element}>
   <header>
@@ -68,7 +72,7 @@
     {:else}
       <span class="description muted" title={panel.options.description}>{panel.options.description ?? ''}</span>
     {/if}
-    {#if ignores_range}<span class="unranged note" title="The time range does not apply to this panel.">Ignores range</span>{/if}
+    {#if ignores_range && !has_note_below}{@render unranged()}{/if}
     <div class="panel-tools">
       {#if tools}
         {@render tools()}
@@ -95,6 +99,7 @@
         kind={panel.kind}
         title={panel.title}
         options={panel.options}
+        sql={panel.sql}
         {columns}
         {rows}
         {annotations}
@@ -104,6 +109,7 @@
         {select} />
     {/if}
   </div>
+  {#if ignores_range && has_note_below}{@render unranged()}{/if}
   {#if warning && !is_low}{@render warnings()}{/if}
 </section>
 
@@ -113,7 +119,8 @@
   .panel > header { flex: none; gap: var(--s2); }
   h2, .description, .unranged { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
   .description { flex: 1 1 0; }
-  .unranged { flex: 0 100 auto; min-width: 24px; }
+  .unranged { flex: none; }
+  header .unranged { flex: 0 100 auto; min-width: 24px; }
   .panel-tools { display: flex; flex: none; align-items: center; gap: var(--s2); white-space: nowrap; }
   .content { display: flex; flex: 1; flex-direction: column; min-height: 0; }
   .error { font-size: var(--t2); overflow-wrap: anywhere; }

@@ -48,6 +48,7 @@ export interface PanelBodyProps {
   kind: Kind;
   title: string; // the accessible name, and the heading of a saved picture
   options: Options;
+  sql?: string | null;
   columns: Column[];
   rows: Cell[][]; // replace the array to redraw
   range?: TimeRange | null; // the time axis; by default it fits the rows

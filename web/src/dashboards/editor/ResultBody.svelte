@@ -7,7 +7,7 @@
   import { display_zone } from '../zone.js';
 
   interface Props {
-    panel: Pick<Panel, 'kind' | 'title' | 'options'>;
+    panel: Pick<Panel, 'kind' | 'title' | 'options'> & Pick<Partial<Panel>, 'sql'>;
     columns?: Column[];
     rows?: Cell[][];
     time_zone?: string; // the dashboard's option
@@ -22,6 +22,7 @@
       kind={panel.kind}
       title={panel.title || 'Preview'}
       options={panel.options}
+      sql={panel.sql}
       {columns}
       {rows}
       time_zone={display_zone(time_zone)} />

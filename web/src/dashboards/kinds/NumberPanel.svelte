@@ -4,12 +4,13 @@
   import { live } from '../../live/live.svelte.js';
   import { format_number, format_share } from '../figures.js';
   import { parse_thresholds, type PanelBodyProps } from '../model.js';
+  import { open_period } from '../open_period.js';
   import { difference } from '../order.js';
   import { interval_at } from '../point_interval.js';
   import { selectable } from '../selectable.js';
   import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
   import { styled } from '../styled.js';
-  import { name_text } from '../times.js';
+  import { calendar_of, name_text, time_in } from '../times.js';
   import {
     columns_with,
     exceeded,
@@ -21,18 +22,19 @@
     number_in,
     tone_of,
   } from '../values.js';
+  import { browser_zone } from '../zone.js';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
   import Scroller from './Scroller.svelte';
 
-  let { title, options, columns, rows, range = null, zoom, time_zone, select }: PanelBodyProps = $props();
+  let { title, options, sql, columns, rows, range = null, zoom, time_zone = browser_zone, select }: PanelBodyProps = $props();
 
   interface Figure extends Point {
     name: string;
     text: string;
     before: Point['figure'];
     since: string;
-    at?: number; // the time of the value
+    caveat: string;
     trend: string; // a path in a box of 100 by 100
   }
 
@@ -47,11 +49,18 @@
 
   const interval_of = (at: number) => interval_at(at, columns[columns_with(columns, 'time', 'axis')[0]!]!, data!.calendar);
   // Why a value may not be comparable with that of a whole interval.
-  const caveat_of = (at: number | undefined): string => {
-    const interval = at == null ? null : interval_of(at);
+  const caveat_of = (interval: ReturnType<typeof interval_at>): string => {
     if (!interval) return '';
     if (interval.to > live.now) return `Partial ${interval.name}. `;
     return range && interval.to > range.to + kRangeSlack ? `Possibly a partial ${interval.name}. ` : '';
+  };
+  // A row with its previous value tells its interval by a column, or else by the conditions of the query.
+  const period = $derived(sql && !data ? open_period(sql) : null);
+  const caveat_of_row = (row: (string | null)[]): string => {
+    const i = columns.findIndex(({ interval, type }) => interval != null || type === 'date');
+    const at = time_in(row[i], time_zone);
+    const interval = at == null ? null : interval_at(at, columns[i]!, calendar_of(columns[i]!, [at], time_zone));
+    return (interval && interval.from <= live.now && caveat_of(interval)) || (period ? `Partial ${period}. ` : '');
   };
 
   const of_series = ({ name, x, y, points }: Series): Figure => {
@@ -70,7 +79,7 @@
       text: format_number(figure, format),
       before,
       since: `since ${label_at(data!, x[first] ?? 0)}`,
-      at: x.at(-1),
+      caveat: caveat_of(interval_of(x.at(-1)!)),
       trend,
     };
   };
@@ -81,9 +90,15 @@
     const labels = columns_with(columns, 'series').map((i) => name_text(row[i], columns[i]!, time_zone));
     const name = [...labels, ...(values.length > 1 ? [columns[main]!.name] : [])].join(' · ');
     const before = other < 0 ? null : figure_in(row[other], columns[other]!);
-    return { name, figure, origin: { row, column: main }, text, before, since: `from ${columns[other]?.name}`, trend: '' };
+    const since = `from ${columns[other]?.name}`;
+    return { name, figure, origin: { row, column: main }, text, before, since, caveat: caveat_of_row(row), trend: '' };
   };
   const figures = $derived(data ? data.series.map(of_series) : rows.flatMap((row) => values.map((i) => of_row(row, i))));
+
+  // Figures without a change are compared by the reader, such as today's and yesterday's side by side.
+  const common_caveat = $derived(
+    figures.length > 1 && figures.every(({ before }) => before == null) ? figures.find(({ caveat }) => caveat)?.caveat : '',
+  );
 
   const change_of = (value: Point['figure'], before: Point['figure']): string | null => {
     const change = value == null || before == null ? NaN : difference(value, before);
@@ -97,7 +112,7 @@
 <Scroller label={title}>
   {#snippet children(count)}
     <ul class="figures">
-      {#each figures.slice(0, count) as { name, text, figure, origin, before, since, at, trend }, i (i)}
+      {#each figures.slice(0, count) as { name, text, figure, origin, before, since, caveat, trend }, i (i)}
         {@const threshold = exceeded(figure, thresholds)}
         {@const change = change_of(figure, before)}
         <li>
@@ -111,7 +126,7 @@
             <Level {threshold} {format} />
           </p>
           {#if change}
-            {@const note = `${caveat_of(at)}${change} ${since}`}
+            {@const note = `${caveat}${change} ${since}`}
             <p class="note" class:brief={trend} title={note}>{note}</p>
           {/if}
           {#if trend}
@@ -126,6 +141,7 @@
     </ul>
   {/snippet}
 </Scroller>
+{#if common_caveat}<p class="note">{common_caveat.replace('Partial', 'Includes a partial')}</p>{/if}
 {#if data}<Notes {data} {zoom} />{/if}
 
 <!-- prettier-ignore -->
