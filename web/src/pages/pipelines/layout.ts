@@ -50,10 +50,23 @@ const align = (column: Slot[], side: 'before' | 'after') => {
     column.map((slot) => [slot, slot[side].length ? slot[side].reduce((sum, { y }) => sum + y, 0) / slot[side].length : slot.y]),
   );
   column.sort((a, b) => wanted.get(a)! - wanted.get(b)!);
-  let end = 0;
+  // Slots that would overlap form a block, whose top is the mean of the tops that they want.
+  const blocks: { slots: Slot[]; top: number; height: number }[] = [];
   for (const slot of column) {
-    slot.y = Math.max(end + height_of(slot) / 2, side === 'before' ? wanted.get(slot)! : 0);
-    end = slot.y + height_of(slot) / 2;
+    let block = { slots: [slot], top: wanted.get(slot)! - height_of(slot) / 2, height: height_of(slot) };
+    for (let above; (above = blocks.at(-1)) && above.top + above.height > block.top; blocks.pop()) {
+      const slots = [...above.slots, ...block.slots];
+      const top = (above.top * above.slots.length + (block.top - above.height) * block.slots.length) / slots.length;
+      block = { slots, top, height: above.height + block.height };
+    }
+    blocks.push(block);
+  }
+  for (const { slots, top } of blocks) {
+    let end = top;
+    for (const slot of slots) {
+      slot.y = end + height_of(slot) / 2;
+      end += height_of(slot);
+    }
   }
 };
 
@@ -105,7 +118,7 @@ export const layout_of = (layers: Map<Vertex, number>, vertex_height: (vertex: V
       for (const column of [...columns].reverse()) align(column ?? [], 'after');
       columns.forEach((column) => align(column, 'before'));
     }
-    const top = height;
+    const top = height - Math.min(...[...pipeline].map((member) => member.y - height_of(member) / 2));
     for (const member of pipeline) {
       member.y = Math.round(member.y + top);
       height = Math.max(height, member.y + height_of(member) / 2);
