@@ -42,7 +42,7 @@ describe('warnings', () => {
   test('a dashboard marks the affected panels', async () => {
     const page = await fixture.page('/dashboards/shop');
     await visit(3);
-    await shows(page, /Late rows: .*skipped 1 late row[^]*also affects peak.*allowed_lateness/);
+    await shows(page, /Late rows: .*skipped 1 late row[^]*allowed_lateness.*also affects peak/);
     await has_marks(page, 3);
     await check_page(page, 'dashboard-warning');
     await click(page, 'Warning: Late rows');
@@ -64,5 +64,19 @@ describe('warnings', () => {
     const pipeline = await fixture.page('/pipelines/peak');
     await shows(pipeline, /skipped 2 late rows/);
     await acknowledge(pipeline);
+  });
+
+  // Fails if a page repeats the warning for each affected object, or has no button for it.
+  test('the pages that list alerts and pipelines', async () => {
+    await node.sql(
+      'CREATE ALERT busy AS SELECT * FROM hourly WHERE n > 9; CREATE ALERT record AS SELECT * FROM peak WHERE n > 9',
+    );
+    for (const [i, path] of ['/alerts', '/pipelines'].entries()) {
+      await visit(5);
+      await node.sql('REFRESH MATERIALIZED VIEW peak');
+      const page = await fixture.page(path);
+      await shows(page, new RegExp(`Late rows: .*skipped ${3 + i} late rows[^]*also affects .*record`));
+      await acknowledge(page);
+    }
   });
 });

@@ -117,6 +117,7 @@ std::string periods_json(const engine::PeriodQuery& query, const std::vector<eng
     const auto [state, reason] = evaluation_state(object, found);
     json.begin_object().field("name", object.name).field("state", state).field("reason", null_if_empty(reason));
     json.key("warnings").array(object.warnings);
+    if (!object.warnings.empty()) json.key("warning_objects").raw(json_of_warnings(object.warning_objects));
     write_period_lists(query, found, json);
     json.field("kind", name_of(object.alert_kind));
     json.end_object();

@@ -37,6 +37,7 @@ export interface Finding {
   objects?: string[];
   warnings?: string[];
   warning_ids?: string[];
+  title?: string; // of a warning
   remedy?: string;
   acknowledgeable?: boolean;
   id?: string | null; // null unless this user may acknowledge it

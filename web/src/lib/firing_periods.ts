@@ -1,6 +1,7 @@
 // The responses of GET /api/active-firings and /api/dashboards/NAME/annotations; see docs/http.md, "Active firings".
 import type { Cell } from './query.js';
 import { href_of } from './route.svelte.js';
+import type { WarningObject } from './warnings.js';
 
 export interface Period {
   id: string | null;
@@ -14,6 +15,7 @@ interface Evaluation {
   state: 'up to date' | 'catching up' | 'paused' | 'stopped' | 'unavailable';
   reason: string | null;
   warnings: string[];
+  warning_objects?: WarningObject[];
   key: string[];
   truncated: boolean;
 }

@@ -47,6 +47,7 @@
   };
 
   const states = $derived(all.flatMap(({ object }) => (object ? [state_of(object)] : [])));
+  const warnings = $derived(selected ? [] : (objects ?? []).flatMap((object) => object.warning_objects ?? []));
   const problems = $derived(states.filter(({ tone }) => tone));
 </script>
 
@@ -98,6 +99,7 @@
   {:else}<p class="note large">
       The graph is shown for up to {kGraphMax} objects and topics. Select an object to see its upstream and downstream.
     </p>{/if}
+  {#if warnings.length}<WarningList {warnings} />{/if}
   {#if selected?.object}
     {#key selected.id}<Details object={selected.object} rate={rate_of(selected)} />{/key}
   {/if}

@@ -7,7 +7,9 @@
 
   let { warnings }: { warnings: WarningObject[] } = $props();
 
-  const distinct = $derived(warnings.filter((one, i) => warnings.findIndex(({ id }) => id === one.id) === i));
+  // An object that inherits a warning adds itself to the details, so the shortest are those of the object to repair.
+  const by_length = $derived([...warnings].sort((a, b) => a.details.length - b.details.length));
+  const distinct = $derived([...new Set(warnings.map(({ id }) => id))].map((id) => by_length.find((one) => one.id === id)!));
   const others = ({ id, object }: WarningObject) =>
     [...new Set(warnings.flatMap((one) => (one.id === id && one.object !== object ? (one.object ?? []) : [])))].join(', ');
 
@@ -25,7 +27,7 @@
       <Icon name="warn" tone="warn" />
       <div>
         <p><strong>{warning.title}</strong>: {warning.details}</p>
-        <p>{others(warning) && `This also affects ${others(warning)}.`} {warning.remedy}</p>
+        <p>{warning.remedy} {others(warning) && `This also affects ${others(warning)}.`}</p>
       </div>
       {#if warning.acknowledgeable}<button class="b" onclick={() => (selected = warning)}>Acknowledge</button>{/if}
     </div>
@@ -41,4 +43,5 @@
 <!-- prettier-ignore -->
 <style>
   section { width: 100%; margin-bottom: var(--s3); overflow-wrap: anywhere; }
+  :global(header) + section .ask:first-child { padding-top: 0; border-top: 0; }
 </style>

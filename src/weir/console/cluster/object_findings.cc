@@ -29,7 +29,10 @@ void set_finding_cause(ObjectFinding& finding, const engine::WarningCause& cause
 
 // A finding is acknowledged if all of its warnings are.
 void add_finding_warning(ObjectFinding& finding, const engine::Warning& warning) {
-  if (finding.warnings.empty()) finding.remedy = warning.remedy;
+  if (finding.warnings.empty()) {
+    finding.title = warning.title;
+    finding.remedy = warning.remedy;
+  }
   if (!warning.acknowledgement) {
     finding.acknowledged_at.reset();
     finding.acknowledged_by.clear();
@@ -99,7 +102,7 @@ void add_object_finding(codec::JsonWriter& json, const ObjectFinding& finding, b
   json.field("check", "sql_object").key("objects").array(finding.objects).key("warnings").array(finding.warnings);
   json.field("acknowledgeable", !finding.key.empty()).field("id", null_if_empty(may_acknowledge ? finding.id() : ""));
   json.field("acknowledged_at", finding.acknowledged_at).field("acknowledged_by", null_if_empty(finding.acknowledged_by));
-  json.key("warning_ids").array(finding.warning_ids).field("remedy", finding.remedy).end_object();
+  json.key("warning_ids").array(finding.warning_ids).field("title", finding.title).field("remedy", finding.remedy).end_object();
 }
 
 }  // namespace weir::console

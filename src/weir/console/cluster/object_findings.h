@@ -22,6 +22,7 @@ struct ObjectFinding {
   std::optional<TimestampMs> acknowledged_at = {};
   std::string acknowledged_by = {};
   std::vector<std::string> warning_ids = {};
+  std::string title = {};
   std::string remedy = {};
 
   // Changes with every further row, so that a user acknowledges only what the page has shown.

@@ -30,6 +30,7 @@
   $effect(() => {
     if (!route.id) lists_active = true;
   });
+  const headline = $derived(active.headline);
   const rules = $derived(live.rows(kAlerts));
   const sum = (column: string) => (rules ?? []).reduce((total, rule) => total + (number_of(rule[column]) ?? 0), 0);
   const [today, pending, failed] = $derived([sent_today(rules), sum('pending'), sum('failed')]);
@@ -67,7 +68,8 @@
       <p class="say">{login.creates ? 'No alerts yet.' : 'You do not have access to any alerts.'}</p>
     {:else}
       <p class="say">
-        <span class:bad={active.firing.length}>{active.headline}</span>
+        <span class:bad={active.firing.length}>{headline[0]}</span>
+        {headline.slice(1).join(' ')}
         {#if delivery_error}
           <span class="bad">{plural(Math.max(1, pending), 'notification is pending', 'notifications are pending')}.</span>
           Weir retries automatically.

@@ -1,10 +1,12 @@
 <!-- The keys that are firing or in their delay, the latest events, and the alerts for which that may be out of date. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
+  import WarningList from '../../parts/WarningList.svelte';
   import { time_in } from '../../dashboards/times.js';
   import { kDay } from '../../dashboards/zone.js';
   import { cells_text, period_href, type ActiveAlert, type Period } from '../../lib/firing_periods.js';
   import { count, duration, moment, seconds } from '../../lib/format.js';
+  import { own_warnings } from '../../lib/warnings.js';
   import { live } from '../../live/live.svelte.js';
   import type { ActiveFirings } from './active_firings.svelte.js';
   import { with_zone, zone_of } from './alert_times.js';
@@ -12,6 +14,9 @@
 
   let { active, definition_of }: { active: ActiveFirings; definition_of: (name: string) => Definition | null | undefined } =
     $props();
+
+  const warnings = $derived(active.uncertain.flatMap((alert) => alert.warning_objects ?? []));
+  const problems = $derived(active.uncertain.filter((alert) => alert.state !== 'up to date' || own_warnings(alert)));
 
   // The details are further down the page, and appear after the navigation.
   const reveal = () => requestAnimationFrame(() => document.querySelector('.duo')?.scrollIntoView());
@@ -61,13 +66,14 @@
 {#if active.firing.length || active.waiting.length || active.recent.length || active.uncertain.length}
   <section class="s firing-now" aria-labelledby="firing-now">
     <header><h2 id="firing-now">Firing now</h2></header>
-    {#each active.uncertain as alert (alert.name)}
+    {#if warnings.length}<WarningList {warnings} />{/if}
+    {#each problems as alert (alert.name)}
       <p class="problem">
         <Icon name="warn" tone="warn" />
         <span>
           <a href={period_href(alert)}>{alert.name}</a>
           {alert.state === 'up to date'
-            ? `has a warning: ${alert.warnings.join('; ')}`
+            ? `has a warning: ${own_warnings(alert)}`
             : `is ${alert.state}${alert.reason ? `: ${alert.reason}` : '.'}`}
         </span>
       </p>

@@ -20,17 +20,18 @@ export class ActiveFirings {
   readonly recent = $derived(this.#incidents.filter(({ last_event }) => (last_event?.since ?? 0) > live.now - kRecent));
   readonly uncertain = $derived(this.#alerts.filter(({ state, warnings }) => state !== 'up to date' || warnings.length));
 
-  get headline(): string {
-    if (this.resource.error || live.lost != null) return 'It is not known what is firing now.';
-    if (!this.#alerts.length) return 'Checking what is firing…';
+  // Its sentences, the most urgent first.
+  get headline(): string[] {
+    if (this.resource.error || live.lost != null) return ['It is not known what is firing now.'];
+    if (!this.#alerts.length) return ['Checking what is firing…'];
     const { firing, recent, uncertain } = this;
     const sentences = [
       firing.length && `${plural(firing.length, 'alert is', 'alerts are')} firing.`,
       recent.length && `${plural(recent.length, 'alert')} fired in the last hour.`,
       uncertain.length && `${plural(uncertain.length, 'alert')} may be out of date.`,
-    ];
+    ].filter((sentence) => typeof sentence === 'string');
     const subject = this.#incidents.length < this.#alerts.length ? 'No incident' : 'Nothing';
-    return sentences.filter(Boolean).join(' ') || `${subject} is firing${this.waiting.length ? ' yet' : ''}.`;
+    return sentences.length ? sentences : [`${subject} is firing${this.waiting.length ? ' yet' : ''}.`];
   }
 
   kind_of(alert: string): ActiveAlert['kind'] | undefined {

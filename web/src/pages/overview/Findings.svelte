@@ -23,7 +23,8 @@
   <div class="ask">
     {#if at != null}<Icon name="tick" />{:else if is_unknown}<Icon name="wait" />{:else}<Icon name={tone} {tone} />{/if}
     <div>
-      <p><strong>{problem}</strong></p>
+      <p
+        >{#if finding?.title}<strong>{finding.title}</strong>: {finding.what}{:else}<strong>{problem}</strong>{/if}</p>
       {#if at != null}<p>
           Acknowledged{finding?.acknowledged_by ? ` by ${finding.acknowledged_by}` : ''} at {moment(at, live.now)}
         </p>

@@ -26,17 +26,17 @@
       <tbody>
         {#each objects as object (object.name)}
           <tr>
-            <td class="m">{object.name}</td><td class="opt muted">{object.kind}</td>
+            <td class="m"
+              >{#each String(object.name).split(/(?<=_)/) as word, i (i)}{word}<wbr />{/each}</td
+            ><td class="opt muted">{object.kind}</td>
             <td class="n">
               {#if object.kind === 'table'}<TableRows name={String(object.name)} records={records.get(object.topic) ?? null} />
               {:else}{object.kind === 'materialized view' ? count(object.rows) : '-'}{/if}
             </td>
             <td class={tone(object)} class:w={object.warning || object.reason}>
-              {object.state}{object.reason && !object.warning ? `: ${String(object.reason)}` : ''}
-              {#if object.warning}<a
-                  class="note warn"
-                  href={href_of('pipelines', String(object.name))}
-                  title={String(object.warning)}>has warnings</a
+              {object.state}{object.reason && !object.warning ? `: ${String(object.reason)}` : ''}{object.warning ? ',' : ''}
+              {#if object.warning}<a href={href_of('pipelines', String(object.name))} title={String(object.warning)}
+                  >has warnings</a
                 >{/if}
             </td>
             <td class="n"><Sql of={String(object.name)} /></td>

@@ -1,9 +1,11 @@
 <script lang="ts">
   import { base_path } from '../../lib/base_path.js';
-  import { status_of, firing_of, title_of } from '../../lib/firing.js';
+  import { status_of, firing_of, title_of, type Firing } from '../../lib/firing.js';
   import { minute } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
   import { has_mail_server } from '../../live/mail_server.js';
+
+  const name_of = (firing: Firing) => [...new Set([firing.alert, title_of(firing)])].join(', ');
 
   const panel = '~firings;order=-triggered_at;order=-id;limit=5';
   $effect(() => live.subscribe([panel]));
@@ -17,7 +19,7 @@
       {#each firings as firing (firing.id)}
         <li>
           <time>{minute(firing.triggered_at)}</time><span>
-            <a href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(
+            <a href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{name_of(firing)}</a>: {status_of(
               firing,
               has_mail_server(),
             ).text}
