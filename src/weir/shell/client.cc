@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/token_login.h"
+#include "weir/base/loopback.h"
 #include "weir/command/client_command.h"
 #include "weir/runtime/event.h"
 
@@ -31,6 +32,17 @@ Task<Result<void>> fetch_token(const runtime::Environment* environment, std::sha
   address->user = auth::kTokenUser;
   address->is_token_login = true;
   co_return Result<void>();
+}
+
+// A SQL listener on loopback may lack TLS although the Kafka listener, which client.properties describes, has it. SCRAM does not
+// send the password, but a token would be sent as it is.
+Task<Result<std::unique_ptr<Connection>>> open_session(runtime::Environment* environment, ServerAddress address,
+                                                       Deadline deadline) {
+  const bool may_lack_tls = address.tls_network != nullptr && !address.is_token_login && is_loopback_address(address.at.host);
+  Result<std::unique_ptr<Connection>> opened = co_await Connection::open(environment, address, deadline);
+  if (opened || !may_lack_tls || opened.error().code() != ErrorCode::kUnsupportedFeature) co_return opened;
+  address.tls_network = nullptr;
+  co_return co_await Connection::open(environment, std::move(address), deadline);
 }
 
 }  // namespace
@@ -113,7 +125,7 @@ Result<void> Client::connect(ServerAddress address, Duration timeout) {
           *opened = fail(named.error());
           co_return 0;
         }
-        *opened = co_await Connection::open(&environment, std::move(address), Deadline::at(environment.executor.now() + timeout));
+        *opened = co_await open_session(&environment, std::move(address), Deadline::at(environment.executor.now() + timeout));
         co_return 0;
       },
       address, identity_, timeout, &opened);
