@@ -1,9 +1,11 @@
 """Slow or forbidden statements of one user, beside the statements of another."""
 
+import contextlib
 import json
 import os
 import re
 import socket
+import struct
 import subprocess
 import urllib.request
 from pathlib import Path
@@ -186,6 +188,33 @@ class LongWorkTest(NodeTest):
         self.assertCountEqual(
             [(row["n"], len(row["x"]), row["x"][-1]) for row in rows], [(2000000, 2000000, "é"), (3000000, 2**20 + 1, "…")]
         )
+
+    def test_disconnect_behind_pipelined_input(self):
+        """Property: a statement runs while its client is connected, and ends after a disconnect that unread input hides."""
+
+        def message(kind, body):
+            return kind + struct.pack("!I", len(body) + 4) + body
+
+        def receive_until(end):
+            received = b""
+            while not received.endswith(end):
+                received += client.recv(1) or self.fail("the server closed the connection")
+
+        sleeping = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'gone' AND state = 'active'"
+        self.node.query("SELECT 1")
+        with socket.create_connection(("127.0.0.1", self.node.port + 3), timeout=WAIT_SECONDS) as client:
+            client.sendall(message(b"", b"\0\3\0\0user\0gone\0\0"))
+            receive_until(message(b"Z", b"I"))
+            client.sendall(message(b"Q", b"SELECT pg_sleep(3600)\0"))
+            client.setblocking(False)
+            with contextlib.suppress(BlockingIOError):
+                pipeline = memoryview(message(b"Q", b"SELECT 1\0") * 2**21)
+                while pipeline:
+                    pipeline = pipeline[client.send(pipeline) :]
+            client.settimeout(WAIT_SECONDS)
+            receive_until(message(b"S", b"server_encoding\0UTF8\0"))  # unread output would turn the close into a reset
+            self.assertEqual(self.node.query(sleeping), ["1"])
+        self.eventually(lambda: self.node.query(sleeping), ["0"])
 
     def test_abandoned_request(self):
         """Property: planning for an HTTP client runs at a lower priority, and ends when the client leaves."""

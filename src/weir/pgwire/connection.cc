@@ -13,6 +13,7 @@ constexpr size_t kSendBytes = 384u << 10;
 constexpr size_t kReadBytesPerTurn = 64u << 10;  // with more unread input, other sessions run between two reads
 constexpr size_t kReadAheadMax = 1u << 20;
 constexpr Duration kReadAheadPause = 200ms;  // between reads of input that the session does not need yet
+constexpr int kPausesPerProbe = 5;
 constexpr size_t kCopyStepBytes = 256u << 10;
 // Room for a large message is reserved once this share of it has arrived, because growing the buffer later takes long.
 constexpr size_t kReserveShare = 16;
@@ -58,17 +59,35 @@ void Connection::consume(size_t bytes) {
   consumed_.notify_all();
 }
 
+Task<Result<void>> Connection::probe() {
+  if (is_writing_) co_return Result<void>();  // that write fails as well
+  MessageWriter writer;
+  writer.parameter_status("server_encoding", "UTF8");
+  const Bytes bytes = writer.take();
+  const ByteView part(bytes);
+  is_writing_ = true;
+  const Result<void> sent = co_await stream_->write_all({&part, 1});
+  is_writing_ = false;
+  probed_.notify_all();
+  co_return sent;
+}
+
 Task<bool> Connection::read_ahead() {
   Result<bool> received = true;
+  int pauses = 0;
   while (received.value_or(false) && !closing_.stop_requested()) {
-    if (unread().size() >= bytes_needed_ && !reserve_read_ahead()) {
-      (void)co_await consumed_.wait(executor_, Deadline::never(), closing_.token());
-      continue;
-    }
-    if (unread().size() > std::max(bytes_needed_, kReadBytesPerTurn)) {
+    const bool is_full = unread().size() >= bytes_needed_ && !reserve_read_ahead();
+    if (is_full || unread().size() > std::max(bytes_needed_, kReadBytesPerTurn)) {
       const Result<void> woken =
           co_await consumed_.wait(executor_, Deadline::at(executor_.now() + kReadAheadPause), closing_.token());
       if (woken) continue;
+      pauses = (pauses + 1) % kPausesPerProbe;
+      if (pauses == 0) {
+        const Result<void> probed = co_await probe();
+        if (!probed) received = fail(probed.error());
+        continue;
+      }
+      if (is_full) continue;
     }
     received = co_await receive();
     if (unread().size() >= bytes_needed_) received_.notify_all();
@@ -130,7 +149,10 @@ Task<Result<void>> Connection::send(bool is_last) {
   if (out_.size() == 0 || (!is_last && !has_full_buffer())) co_return Result<void>();
   const Bytes bytes = out_.take();
   const ByteView part(bytes);
+  while (is_writing_) (void)co_await probed_.wait(executor_, Deadline::never(), {});
+  is_writing_ = true;
   const Result<void> sent = co_await stream_->write_all({&part, 1});
+  is_writing_ = false;
   has_send_failed_ = !sent;
   if (!is_last) co_await runtime::yield(executor_);  // lets the other sessions of this shard run
   co_return sent;

@@ -63,6 +63,9 @@ class Connection {
  private:
   Task<bool> read_ahead();
   bool reserve_read_ahead();
+  // Sends a message without effect. The end of the input cannot be seen behind unread bytes, but a client that has left responds
+  // with a reset, which fails a later probe.
+  Task<Result<void>> probe();
   // Drops the next `bytes` of the input, including those that have yet to arrive.
   void consume(size_t bytes);
   // Waits until unread() has at least `bytes`.
@@ -85,6 +88,8 @@ class Connection {
   runtime::WaitQueue consumed_;  // watch() waits here
   MessageWriter out_;
   bool has_send_failed_ = false;
+  bool is_writing_ = false;    // a stream allows one write at a time
+  runtime::WaitQueue probed_;  // send() waits here
 };
 
 }  // namespace weir::pgwire
