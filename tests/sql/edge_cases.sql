@@ -41,6 +41,14 @@ SELECT regr_sxx(1, x), regr_syy(1, x), regr_avgx(1, x) FROM (VALUES (1), ('Infin
 --> NaN|0|Infinity
 SELECT count(*) FROM generate_series(0.5, 1, 99999999999999999999999999999999999999);
 --> 1
+-- A RANGE bound after the latest timestamp is finite.
+SELECT t, count(*) OVER (ORDER BY t RANGE BETWEEN CURRENT ROW AND INTERVAL '1 year' FOLLOWING), count(*) OVER (ORDER BY t DESC RANGE INTERVAL '1 year' PRECEDING), count(*) OVER (ORDER BY t RANGE BETWEEN INTERVAL '1 year' FOLLOWING AND UNBOUNDED FOLLOWING) FROM unnest('{294246-12-31,infinity,NULL}'::timestamp[]) AS t ORDER BY t;
+--> 294246-12-31 00:00:00|1|1|2
+--> infinity|1|1|2
+--> NULL|1|1|1
+-- min and max of jsonb[] use the order of jsonb.
+SELECT min(a), max(a), max(DISTINCT a) FILTER (WHERE n < 3) FROM (VALUES (1, '{10}'::jsonb[]), (2, '{9}'), (3, '{true}'), (4, '{"[]"}'), (5, NULL)) AS t (n, a);
+--> {[]}|{true}|{10}
 -- Identifiers.
 SELECT parse_ident(' A$1 . "b""C" '), parse_ident('s.f(int)', false);
 --> {a$1,"b\"C"}|{s,f}
@@ -71,6 +79,9 @@ SELECT ntile(n) OVER () FROM (VALUES (1)) AS t (n);
 --> error: this argument of ntile must be a constant
 SELECT lag(n, n) OVER () FROM (VALUES (1)) AS t (n);
 --> error: this argument of lag must be a constant
+-- min_by and max_by of the same arguments do not share their input.
+SELECT min_by(a, b), max_by(a, b) FROM (VALUES (1, 1), (2, 2)) AS t (a, b);
+--> 1|2
 -- NULLIF keeps the type of a date that it compares with a timestamp.
 SELECT nullif(DATE '1969-12-31', TIMESTAMP '2026-03-29 02:30'), nullif(DATE '2026-03-29', TIMESTAMP '2026-03-29');
 --> 1969-12-31|NULL

@@ -24,7 +24,6 @@ class Verdict(StrEnum):
     OTHER_ERROR = "rejected by both with different codes"
     UNSUPPORTED = "unsupported by one server"
     DOCUMENTED = "documented"
-    DEFECT = "known defect"
     MISMATCH = "mismatch"
     FAILURE = "failure"
 
@@ -83,6 +82,7 @@ EXTREME_DIFFERENCES = [
     Difference("also in intermediate results", "", rejected("22003", "value overflows numeric format")),
     Difference("38 digits, no NaN, no infinity", r"e-\d+'::text AS numeric", rejected("22P02")),
     Difference("the latest timestamp", "", lambda theirs, ours: bool(ours.state and re.search(r"\b2942[4-7]\d-", str(theirs)))),
+    Difference("a zone's offset moves past the latest", r"'294247-[^']*'::timestamp", rejected("22008", "^timestamp out of")),
     Difference(
         "time arithmetic that exceeds 64 bits",
         r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi"
@@ -140,30 +140,16 @@ EXTREME_DIFFERENCES = [
     Difference("invalid or contradictory fields", FROM_TEXT, rejected("22007", 'conflicting|"J"')),
     Difference("a fraction with more digits than its field", FROM_TEXT + r".*\d{4}.*(ms|us|ff)", only_postgres_fails("22008")),
 ]
-# Weir is wrong in these cases. Each run reports them, but they do not fail it. A fix that changes the rows of stored views needs
-# a rule in sql/planner_rules.h.
-KNOWN_DEFECTS = [
-    Difference(
-        "a cast between the timestamp types returns infinity if the session's zone moves it past the latest timestamp",
-        r"'294247-[^']*'::timestamp",
-        lambda _, ours: ours.rows == [("infinity",)],
-    ),
-    Difference("the same cast, in a comparison with infinity", r"(?=.*'infinity').*'294247-[^']*'::timestamp", both_succeed),
-    Difference("min and max of jsonb[] do not use the order of jsonb", r"\b(min|max)\(_jsonb", both_succeed),
-    Difference("a RANGE bound after the latest timestamp includes infinity", r" RANGE (?=.*'infinity').*'29424", both_succeed),
-]
 
 
-def judge(statement: str, theirs: Outcome, ours: Outcome) -> tuple[Verdict, str]:
-    """The verdict, and the phrase of the difference that explains it."""
+def judge(statement: str, theirs: Outcome, ours: Outcome) -> Verdict:
+    """Compares PostgreSQL's outcome with Weir's."""
     if same_rows(theirs, ours):
-        return Verdict.EQUAL, ""
+        return Verdict.EQUAL
     if theirs.state and ours.state:
-        return Verdict.OTHER_ERROR, ""
+        return Verdict.OTHER_ERROR
     if theirs.state.startswith((*UNDEFINED, *LIMITS, "0A")) or ours.state.startswith("0A"):
-        return Verdict.UNSUPPORTED, ""
-    if found := documented(statement, theirs, ours) or documented(statement, theirs, ours, EXTREME_DIFFERENCES):
-        return Verdict.DOCUMENTED, found.phrase
-    if found := documented(statement, theirs, ours, KNOWN_DEFECTS):
-        return Verdict.DEFECT, found.phrase
-    return Verdict.MISMATCH, ""
+        return Verdict.UNSUPPORTED
+    if documented(statement, theirs, ours) or documented(statement, theirs, ours, EXTREME_DIFFERENCES):
+        return Verdict.DOCUMENTED
+    return Verdict.MISMATCH

@@ -36,6 +36,23 @@ class TimeZones(PostgresTest):
             with self.subTest(zone):
                 self.assertEqual(node.query(*statements), postgres.query(*statements))
 
+    def test_latest_timestamp(self):
+        """Property: a zone's offset that moves a time past the latest timestamp causes an error, not infinity."""
+        node = self.start_node()
+        west, east = "SET timezone = 'America/Adak'", "SET timezone = 'Pacific/Kiritimati'"
+        local, moment = "TIMESTAMP '294247-01-09 23:00'", "TIMESTAMPTZ '294247-01-09 23:00+00'"
+        for zone, expression in (
+            (west, f"{local}::timestamptz"),
+            (west, f"{local} = TIMESTAMPTZ 'infinity'"),
+            (west, "TIMESTAMPTZ '294247-01-08 23:00' + INTERVAL '1 day'"),
+            (west, "make_timestamptz(294247, 1, 9, 23, 0, 0)"),
+            (east, f"{moment}::timestamp"),
+        ):
+            with self.subTest(expression):
+                self.assertIn("timestamp out of range", node.psql(zone, f"SELECT {expression}").stderr)
+        others = f"SELECT {moment}::date, {moment}::time, TRY_CAST({moment} AS timestamp), TIMESTAMPTZ 'infinity'::timestamp"
+        self.assertEqual(node.query(east, others), ["294247-01-10|13:00:00||infinity"])
+
     def test_stored_objects_use_utc(self):
         """Property: a view has the same rows whoever creates or reads it, and a creator in another zone is told so."""
         node = self.start_node()

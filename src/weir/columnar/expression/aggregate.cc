@@ -8,6 +8,7 @@
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -104,6 +105,9 @@ Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, 
   if (name == "count") return Aggregate{AggregateKind::kCount, std::move(argument), is_distinct, std::move(filter), {kBigint}};
   if (name == "min" || name == "max") {
     if (!has_order(type.kind)) return undefined_aggregate(name, type);
+    // The accumulators of min and max compare stored keys, which do not have the order of jsonb.
+    if (type.kind == kArray && type.element == kJsonb && handles_edge_cases())
+      return make_extreme_by(name == "max", argument, argument, std::move(filter));
     const AggregateKind kind = name == "min" ? AggregateKind::kMin : AggregateKind::kMax;
     return Aggregate{kind, std::move(argument), is_distinct, std::move(filter), without_modifiers(type)};
   }

@@ -46,6 +46,9 @@ void clear_nulls(Column& column) {
 // The plans of earlier planner versions were made on the assumption that these functions cannot fail.
 bool is_planned_as_failing(const Function& function) {
   if (function.name == "@>" || function.name == "<@" || function.name == "degrees") return handles_edge_cases();
+  const bool converts_zone = function.name == kCast && function.result != TypeKind::kDate && has_date(function.result) &&
+                             function.parameters[0] != TypeKind::kDate && has_date(function.parameters[0]);
+  if (converts_zone) return handles_edge_cases() && !session_zone().is_utc();
   const bool fails_only_if_infinite =
       function.name == "age" || (function.name == "-" && function.parameters[1] == TypeKind::kDate);
   return function.can_fail && (!fails_only_if_infinite || TimeZoneScope::current().has_infinite_times);

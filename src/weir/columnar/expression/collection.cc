@@ -16,8 +16,11 @@ namespace {
 // Arguments: the value, then the sort keys. If it `is_keyed`, it has one key, and is NULL where that key is.
 class CollectedValue final : public Compound {
  public:
-  CollectedValue(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders, bool is_keyed)
-      : Compound({TypeKind::kText}, std::move(arguments), false), orders_(std::move(orders)), is_keyed_(is_keyed) {}
+  CollectedValue(std::vector<ExpressionPtr> arguments, std::vector<SortOrder> orders, bool is_keyed, bool shows_direction = false)
+      : Compound({TypeKind::kText}, std::move(arguments), false),
+        orders_(std::move(orders)),
+        is_keyed_(is_keyed),
+        shows_direction_(shows_direction) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     HeldValues held;
@@ -46,7 +49,7 @@ class CollectedValue final : public Compound {
   }
   std::string text() const override {
     std::string text = arguments()[0]->text();
-    if (is_keyed_) return fmt::format("{}, {}", text, arguments()[1]->text());
+    if (is_keyed_) return fmt::format("{}, {}{}", text, arguments()[1]->text(), shows_direction_ ? " ASC" : "");
     for (size_t i = 1; i < arguments().size(); ++i) {
       const SortOrder order = orders_[i - 1];
       text += fmt::format("{}{}{}{}", i == 1 ? " ORDER BY " : ", ", arguments()[i]->text(), order.is_descending ? " DESC" : "",
@@ -57,12 +60,13 @@ class CollectedValue final : public Compound {
     return text;
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<CollectedValue>(substitute_arguments(by), orders_, is_keyed_);
+    return std::make_shared<CollectedValue>(substitute_arguments(by), orders_, is_keyed_, shows_direction_);
   }
 
  private:
   std::vector<SortOrder> orders_;
   bool is_keyed_;
+  bool shows_direction_;
 };
 
 }  // namespace
@@ -90,7 +94,10 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
 
 ExpressionPtr make_keyed_value(ExpressionPtr value, SortKey key) {
   key.order.has_wide_json_numbers = TimeZoneScope::current().has_wide_json_numbers;
-  return std::make_shared<CollectedValue>(std::vector{std::move(value), std::move(key.value)}, std::vector{key.order}, true);
+  // Arguments with the same text are evaluated once, so that of min_by must differ from that of max_by.
+  const bool shows_direction = !key.order.is_descending && handles_edge_cases();
+  return std::make_shared<CollectedValue>(std::vector{std::move(value), std::move(key.value)}, std::vector{key.order}, true,
+                                          shows_direction);
 }
 
 CollectedItem unpack_collected(std::string_view argument) {

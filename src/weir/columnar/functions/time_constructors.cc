@@ -107,16 +107,22 @@ Result<Type> timestamptz_from_numbers(std::string_view name, std::vector<Express
   return type;
 }
 
+void add_converted_moment(const ArrayRow& row, int64_t moment) {
+  if (moment >= detail::kTimestampMax && handles_edge_cases())
+    return row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
+  row.out.add(moment);
+}
+
 // Unlike in AT TIME ZONE, an offset counts eastward here, as it does in a literal.
 void add_moment_in_zone(const ArrayRow& row, int64_t local) {
-  if (row.arguments.size() <= kZoneArgumentIndex) return row.out.add(session_zone().to_utc(local));
+  if (row.arguments.size() <= kZoneArgumentIndex) return add_converted_moment(row, session_zone().to_utc(local));
   const auto name = row.get<std::string_view>(kZoneArgumentIndex);
   std::optional<WrittenTime> time = parse_written_time(fmt::format("2000-01-01 00:00 {}", name));
   if (!time || !time->has_zone()) return row.fail(SqlState::kInvalidParameterValue, unknown_zone_message(name));
   if (__int128{local} - time->offset_us.value_or(0) >= INT64_MAX)
     return row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
   time->local = local;
-  row.out.add(time->moment({}));
+  add_converted_moment(row, time->moment({}));
 }
 
 // make_timestamp(year, month, day, hour, minute, seconds), and make_timestamptz with an optional zone.

@@ -210,6 +210,19 @@ int64_t time_of_parts(int32_t hour, int32_t minute, double seconds, Row& row) {
 
 // The base of the functions that use the session's time zone.
 struct InSessionZone {
+  int64_t to_local(int64_t moment, Row& row) { return checked(moment, zone.to_local(moment), row); }
+  int64_t to_utc(int64_t local, Row& row) { return checked(local, zone.to_utc(local), row); }
+  // Fails the row if the zone's offset has moved a finite time past the latest timestamp.
+  static int64_t checked(int64_t time, int64_t converted, Row& row) {
+    const bool overflows = converted >= detail::kTimestampMax && !is_infinite_time(time) && handles_edge_cases();
+    return overflows ? checked_timestamp(converted, row) : converted;
+  }
+  // The local time on the previous day, for the times whose own local time may not fit in 64 bits.
+  std::optional<int64_t> local_day_before(int64_t moment) {
+    if (moment < detail::kTimestampMax - kDayUs || is_infinite_time(moment) || !handles_edge_cases()) return std::nullopt;
+    return ZoneConverter::saturating_sum(moment - kDayUs, zone.period_at(moment).offset_us);
+  }
+
   ZoneConverter zone{session_zone()};
 };
 
@@ -218,8 +231,8 @@ template <int sign>
 struct MoveInZone : InSessionZone {
   int64_t operator()(int64_t moment, Interval by, Row& row) {
     if (zone.zone().is_utc()) return move_timestamp<sign>(moment, by, row);
-    if (by.months != 0) moment = zone.to_utc(move_timestamp<sign>(zone.to_local(moment), {.months = by.months}, row));
-    if (by.days != 0) moment = zone.to_utc(move_timestamp<sign>(zone.to_local(moment), {.days = by.days}, row));
+    if (by.months != 0) moment = to_utc(move_timestamp<sign>(to_local(moment, row), {.months = by.months}, row), row);
+    if (by.days != 0) moment = to_utc(move_timestamp<sign>(to_local(moment, row), {.days = by.days}, row), row);
     return move_timestamp<sign>(moment, {.microseconds = by.microseconds}, row);
   }
 };
@@ -233,19 +246,24 @@ struct AgeInZone : InSessionZone {
   }
 };
 struct MidnightInZone : InSessionZone {
-  int64_t operator()(int32_t days, Row& row) { return zone.to_utc(date_to_timestamp(days, row)); }
+  int64_t operator()(int32_t days, Row& row) { return to_utc(date_to_timestamp(days, row), row); }
 };
 struct DateInZone : InSessionZone {
-  int32_t operator()(int64_t moment) { return timestamp_to_date(zone.to_local(moment)); }
+  int32_t operator()(int64_t moment) {
+    const std::optional<int64_t> before = local_day_before(moment);
+    return before && !is_infinite_time(*before) ? timestamp_to_date(*before) + 1 : timestamp_to_date(zone.to_local(moment));
+  }
 };
 struct TimeOfDayInZone : InSessionZone {
-  std::optional<int64_t> operator()(int64_t moment) { return timestamp_to_time(zone.to_local(moment)); }
+  std::optional<int64_t> operator()(int64_t moment) {
+    return timestamp_to_time(local_day_before(moment).value_or(zone.to_local(moment)));
+  }
 };
 struct FromLocalTime : InSessionZone {
-  int64_t operator()(int64_t local) { return zone.to_utc(local); }
+  int64_t operator()(int64_t local, Row& row) { return to_utc(local, row); }
 };
 struct ToLocalTime : InSessionZone {
-  int64_t operator()(int64_t moment) { return zone.to_local(moment); }
+  int64_t operator()(int64_t moment, Row& row) { return to_local(moment, row); }
 };
 
 template <typename Convert>
@@ -299,8 +317,8 @@ constexpr Function kTimes[] = {
     {kCast, {kDate}, kTimestamptz, each_with<MidnightInZone>},
     {kCast, {kTimestamp}, kDate, each<timestamp_to_date>, false},
     {kCast, {kTimestamptz}, kDate, each_with<DateInZone>, false},
-    {kCast, {kTimestamp}, kTimestamptz, convert_time<FromLocalTime>, false},
-    {kCast, {kTimestamptz}, kTimestamp, convert_time<ToLocalTime>, false},
+    {kCast, {kTimestamp}, kTimestamptz, convert_time<FromLocalTime>},
+    {kCast, {kTimestamptz}, kTimestamp, convert_time<ToLocalTime>},
 };
 
 }  // namespace

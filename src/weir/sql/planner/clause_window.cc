@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/finite_offset.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/sql/function_tables.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
@@ -137,6 +139,12 @@ Result<void> check_numeric_bounds(ExpressionPtr& key, const Function::Frame& fra
   return {};
 }
 
+void keep_bounds_finite(Function::Frame& frame) {
+  for (ExpressionPtr* const offset : {&frame.begin_offset, &frame.end_offset}) {
+    if (*offset != nullptr) *offset = std::make_shared<columnar::FiniteOffset>(*offset);
+  }
+}
+
 // Completes a frame of RANGE with offsets.
 Result<void> bind_range_frame(Binder& binder, const WindowSpec& over, std::vector<columnar::SortKey>& order,
                               Function::Frame& frame) {
@@ -207,6 +215,7 @@ Result<ExpressionPtr> ClausePlanner::bind_window(const Expr& expr, Binder& binde
       WEIR_CHECK(bind_range_frame(binder, over, window.order, frame));
       ExpressionPtr& key = window.order[0].value;
       if (key->type().kind == TypeKind::kNumeric && rules().handles_edge_cases) WEIR_CHECK(check_numeric_bounds(key, frame));
+      if (columnar::has_date(key->type().kind) && rules().handles_edge_cases) keep_bounds_finite(frame);
     }
   } else if (!over.order.empty()) {
     frame.end = 0;

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/finite_offset.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/rank/rank_row.h"
 
@@ -46,8 +47,15 @@ RangeBound::RangeBound(const columnar::SortKey& order, const ExpressionPtr& offs
   const Result<ExpressionPtr> sum = columnar::make_call("+", {columnar::make_column(0, order.value->type(), "value"), offset});
   WEIR_ASSERT(sum.has_value() && offset->literal() != nullptr, offset->text());
   sum_ = *sum;
+  const bool is_negative = is_negative_offset(*offset->literal());
+  if (dynamic_cast<const columnar::FiniteOffset*>(offset.get()) != nullptr) {
+    ColumnBuilder last_finite(sum_->type());
+    last_finite.add(int64_t{is_negative ? INT64_MIN + 1 : INT64_MAX - 1});
+    append_ordered_key(overflow_key_, *last_finite.finish(), 0, order_);
+    return;
+  }
   // The first bytes of the keys of values lie strictly between these, and that of NULL outside.
-  const char overflow = is_negative_offset(*offset->literal()) ? '\0' : '\xFD';
+  const char overflow = is_negative ? '\0' : '\xFD';
   if (order_.is_descending != order_.has_nulls_first) overflow_key_ += order_.has_nulls_first ? '\1' : '\0';
   overflow_key_ += order_.is_descending ? static_cast<char>(~overflow) : overflow;
 }

@@ -31,7 +31,7 @@ class RangeBound {
   RangeBound(const columnar::SortKey& order, const ExpressionPtr& offset);
 
   // Appends the ordered key (columnar/row.h) of each value plus the offset. That of NULL is NULL's own. If the sum overflows, the
-  // key sorts before or after those of all values.
+  // key sorts before or after those of all values, or of all finite values (columnar/expression/finite_offset.h).
   void append_keys(const ColumnPtr& values, KeyList& keys) const;
 
  private:
