@@ -112,8 +112,7 @@ describe('alerts and inbox', () => {
     const page = await fixture.page('/alerts?alert=full_one');
     await click(page, 'Edit');
     await fill(page, 'Delay', '2 minutes');
-    await click(page, 'Save alert');
-    await click(page, 'Apply'); // the rebuilt alert may send notifications
+    await save_alert(page);
     await act(page, 'Pause');
     assert.deepEqual(await definition('full_one'), { ...saved, delay: '2 minutes' });
     await shows(page, /paused/);
