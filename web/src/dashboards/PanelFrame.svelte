@@ -49,7 +49,7 @@
   const annotations = $derived(alerts?.length ? annotations_of(alerts, columns, rows, time_zone) : undefined);
   const warning = $derived(own_warnings(result));
   const is_low = $derived(size_of(panel).height <= kLowPanel);
-  const has_note_below = $derived(!is_low && size_of(panel).width <= kNarrowPanel);
+  const has_note_below = $derived(panel.kind === 'number' && !is_low && size_of(panel).width <= kNarrowPanel);
   const has_time = $derived(has_time_axis(columns));
   const shows_range = $derived(has_time && !['table', 'text', 'funnel'].includes(panel.kind));
   const ignores_range = $derived(range !== 'all' && columns.length > 0 && !panel.uses_time_range && !shows_range);
