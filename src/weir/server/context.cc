@@ -43,6 +43,7 @@ Result<replication::PartitionRef> HandlerContext::appended_to(replication::Parti
 bool HandlerContext::may(security::Operation operation, const security::Resource& resource) const {
   const Session& session = *request_.session;
   if (session.is_this_node || services_.authorizer.may(session.principal, session.peer->host, operation, resource)) return true;
+  has_denial_ = true;
   if (services_.audit.is_enabled()) refusal_ = {operation, resource.type, std::string(resource.name)};
   return false;
 }

@@ -24,6 +24,7 @@
 #include "weir/server/fetch_session.h"
 #include "weir/server/options.h"
 #include "weir/server/quota/client_quotas.h"
+#include "weir/server/quota/user_pace.h"
 #include "weir/server/request.h"
 #include "weir/server/request_metrics.h"
 #include "weir/storage/log_manager.h"
@@ -88,6 +89,7 @@ struct Services {
   const metadata::Membership* membership = nullptr;  // null until the broker registers
   std::shared_ptr<RecentKeys> recent_keys = {};      // null until the first conditional append
   MirrorRequests* mirrors = nullptr;                 // null unless a broker is serving
+  UserPaces paces = {};
 };
 
 // What somebody asked for and may not do.
@@ -129,6 +131,7 @@ class HandlerContext {
   bool may_on_any(security::Operation operation, security::ResourceType type) const;
   // The last no of may(): for the audit log.
   const std::optional<Refusal>& refusal() const { return refusal_; }
+  bool has_denial() const { return has_denial_; }
   // As bits, 1 << operation, for clients that ask.
   int32_t operations(const security::Resource& resource) const;
 
@@ -155,6 +158,7 @@ class HandlerContext {
   Services& services_;
   const RequestInfo& request_;
   mutable std::optional<Refusal> refusal_;
+  mutable bool has_denial_ = false;
   bool is_exempt_from_quotas_ = false;
   bool response_suppressed_ = false;
   bool close_connection_ = false;

@@ -22,6 +22,7 @@ class BatchPrecheck;
 struct DecodedRequest;
 struct HandlerRow;
 struct QuotaAccounts;
+class UserPace;
 
 // A connection as its requests see it.
 //
@@ -41,6 +42,7 @@ struct Session {
   std::shared_ptr<QuotaAccounts> accounts;  // once something was charged to its client
   BatchPrecheck* precheck = nullptr;        // once its connection has left the control shard
   RejectedBatches rejected_batches = {};
+  std::optional<std::shared_ptr<UserPace>> pace = {};  // once it has been looked up; null if the user has no limit
 };
 
 // Who logs in again is the same one, and what he has under way goes on.
@@ -50,6 +52,7 @@ inline void log_in(Session& session, const auth::Principal& who) {
   session.user = who.name;
   session.principal = who.text();
   session.accounts.reset();  // of whoever it was before
+  session.pace.reset();
 }
 
 // Who asks, and how; lives as long as the request.
