@@ -42,7 +42,10 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
       }
       rows->advance();
       if (outcome->remaining_rows) --*outcome->remaining_rows;
-      if (connection_.has_full_buffer()) WEIR_CO_CHECK(co_await connection_.send(false));
+      const bool is_full = connection_.has_full_buffer();
+      if (is_full) WEIR_CO_CHECK(co_await connection_.send(false));
+      if ((is_full || (sent + 1) % SessionScheduler::kRowsPerCheck == 0) && scheduler_.should_yield())
+        co_await scheduler_.next_turn(start_.pool_user());
     }
     warn(rows->warnings());
   }

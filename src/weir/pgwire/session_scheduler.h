@@ -20,6 +20,8 @@ class SessionScheduler {
   static constexpr size_t kInlineBytesMax = 16 << 10;
   // Converting this many bytes of a value takes about as long as tokenizing one.
   static constexpr size_t kValueBytesPerTextByte = 8;
+  // A session formats this many rows between two calls of should_yield().
+  static constexpr uint64_t kRowsPerCheck = 64;
 
   explicit SessionScheduler(runtime::Environment& environment) : environment_(environment) {}
 

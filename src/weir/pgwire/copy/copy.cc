@@ -64,7 +64,10 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
     if (!has_row) break;
     WEIR_CO_CHECK(co_await compute(rows.row_cost(), format_row));
     rows.advance();
-    if (connection_.has_full_buffer()) WEIR_CO_CHECK(co_await connection_.send(false));
+    const bool is_full = connection_.has_full_buffer();
+    if (is_full) WEIR_CO_CHECK(co_await connection_.send(false));
+    if ((is_full || rows.count() % SessionScheduler::kRowsPerCheck == 0) && scheduler_.should_yield())
+      co_await scheduler_.next_turn(start_.pool_user());
   }
   if (is_binary) out_.copy_data(header + "\xff\xff");
   out_.end_copy();
