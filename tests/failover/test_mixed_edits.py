@@ -16,6 +16,13 @@ def total(column, options="", least=0):
 KEEPING = total("kept", "WITH (on_change = 'keep_history')", least=5)
 DEDUPLICATING = """CREATE SINK once AS SELECT DISTINCT ON (n) n FROM events ORDER BY n, _timestamp
     EMIT ON WINDOW CLOSE WITH (ttl = '1 day')"""
+ALERT = "CREATE OR REPLACE ALERT large {} AS SELECT n FROM events GROUP BY n HAVING n > 100 NOTIFY email(to => 'a@b.example'{})"
+NEW_SYNTAX = (
+    ALERT.format("WITH (on_resolve = 'withdraw')", ""),
+    ALERT.format("", ", reply_to => 'c@b.example'"),
+    "ALTER ALERT large WITHDRAW",
+    "CREATE OR REPLACE VIEW fired AS SELECT alert FROM weir.firings",
+)
 
 
 class EditUpgradeTest(ClusterTest):
@@ -35,12 +42,13 @@ class EditUpgradeTest(ClusterTest):
         node.command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
         node.produce_lines("events", numbers(1, 3))
         node.sql(SOURCE + total("original"))
+        node.sql(ALERT.format("", ""))
         self.expect_total("original", 6)
         node.command("topic", "delete-records", "events", "--before", "2")
         self.upgrade(node)
         self.upgrade(cluster[1])
 
-        for statement in (KEEPING, DEDUPLICATING, total("rebuilt")):
+        for statement in (KEEPING, DEDUPLICATING, total("rebuilt"), *NEW_SYNTAX):
             self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, statement)
         response = node.request("/sql?accept=true", total("rebuilt"))
         (change,) = response["changes"]
@@ -55,6 +63,7 @@ class EditUpgradeTest(ClusterTest):
         self.expect(lambda: node.request("/sql?dry_run=true", total("kept"))["changes"][0]["action"], "continued")
         node.sql(total("kept"))
         node.sql(KEEPING)
-        node.sql(DEDUPLICATING)
+        for statement in (DEDUPLICATING, *NEW_SYNTAX):
+            node.sql(statement)
         node.produce_lines("events", numbers(5, 6))
         self.expect_total("kept", 3 + 4 + 6)

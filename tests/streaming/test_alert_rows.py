@@ -78,6 +78,9 @@ class AlertRowsTest(AlertTest):
         self.await_states(a="withdrawn", b="withdrawn", c="sent", d="sent")
         self.assertCountEqual(self.received(), "cd")
         self.assertRaisesRegex(Failure, "invalid ID", self.node.sql, "ALTER ALERT hot WITHDRAW FIRING 'b'")
+        self.assertRaisesRegex(Failure, "has no firing", self.node.sql, f"ALTER ALERT hot WITHDRAW FIRING '{0:016x}'")
+        sent = next(entry["id"] for entry in self.entries() if entry["state"] == "sent")
+        self.assertRaisesRegex(Failure, "its state is sent", self.node.sql, f"ALTER ALERT hot WITHDRAW FIRING '{sent}'")
 
     def test_silence_starts_no_cooldown(self):
         """Property: the next row is sent at once, and the silenced one then waits for the cooldown of that message."""

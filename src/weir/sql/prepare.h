@@ -232,7 +232,8 @@ struct Prepared {
   bool depends_on_date_order = false;   // or on the order of day and month in text
   bool is_implicit =
       false;  // an effect of another statement, such as a table of a connector source; the client gets no result for it
-  std::string warning = {};  // about the object that it creates
+  std::string warning = {};     // about the object that it creates
+  bool has_new_syntax = false;  // a node of release 0.4.0 could not read what it stores
 };
 
 // A summary of a SQL text, derived from its syntax alone and only up to the first syntax error.

@@ -1,6 +1,7 @@
 #include "weir/engine/ddl/alert_silences.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
@@ -12,6 +13,8 @@ namespace {
 
 constexpr size_t kSilencesMax = 100;  // per alert
 constexpr int64_t kSilenceLengthMaxUs = int64_t{3653} * 86'400'000'000;
+constexpr size_t kWithdrawalsMax = 200;
+constexpr int64_t kWithdrawalAgeMinUs = 60'000'000;
 
 Result<void> apply_silence(const sql::SetSilence& change, alert::Silence silence, std::vector<alert::Silence>& silences) {
   const int64_t now_us = silence.since_us;
@@ -38,18 +41,20 @@ Result<void> apply_silence(const sql::SetSilence& change, alert::Silence silence
 }
 
 // A job applies a withdrawal when it next runs, so a recent one, and any of a paused alert, must stay.
-Result<void> apply_withdrawal(const sql::SetSilence& change, int64_t now_us, ObjectEntry& entry) {
-  constexpr size_t kWithdrawalsMax = 200;
-  constexpr int64_t kWithdrawalAgeMinUs = 60'000'000;
+void keep_withdrawals(size_t count, int64_t now_us, ObjectEntry& entry) {
   std::vector<alert::Withdrawal>& withdrawals = entry.withdrawals;
-  if (withdrawals.size() >= kWithdrawalsMax) {
-    if (withdrawals.front().at_us + kWithdrawalAgeMinUs > now_us || entry.pause)
-      return fail(SqlState::kProgramLimitExceeded,
-                  fmt::format("an alert can have at most {} withdrawals in a minute, and no further one while it is paused; list "
-                              "several values with IN",
-                              kWithdrawalsMax));
+  while (!entry.pause && withdrawals.size() > count && withdrawals.front().at_us + kWithdrawalAgeMinUs <= now_us)
     withdrawals.erase(withdrawals.begin());
-  }
+}
+
+Result<void> apply_withdrawal(const sql::SetSilence& change, int64_t now_us, ObjectEntry& entry) {
+  keep_withdrawals(kWithdrawalsMax - 1, now_us, entry);
+  std::vector<alert::Withdrawal>& withdrawals = entry.withdrawals;
+  if (withdrawals.size() >= kWithdrawalsMax)
+    return fail(
+        SqlState::kProgramLimitExceeded,
+        fmt::format("an alert can have at most {} withdrawals in a minute, and {} in a pause; list several values with IN",
+                    kWithdrawalsMax, kWithdrawalsMax / 2));
   withdrawals.push_back({{}, change.firing, now_us});
   for (const auto& [column, values] : change.matches) withdrawals.back().matches.push_back({column, values});
   return {};
@@ -60,11 +65,35 @@ Result<void> apply_withdrawal(const sql::SetSilence& change, int64_t now_us, Obj
 Result<void> apply_silences(const std::vector<sql::Prepared>& prepared, const std::string& user, int64_t now_us,
                             ObjectsFile& file) {
   for (const sql::Prepared& one : prepared) {
+    if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what); pause != nullptr && pause->is_paused) {
+      const auto paused = std::ranges::find(file.objects, pause->name, &ObjectEntry::name);
+      if (paused != file.objects.end()) keep_withdrawals(kWithdrawalsMax / 2, now_us, *paused);
+    }
     const auto* const change = one.is_skipped ? nullptr : std::get_if<sql::SetSilence>(&one.what);
     const auto entry = change == nullptr ? file.objects.end() : std::ranges::find(file.objects, change->name, &ObjectEntry::name);
     if (entry == file.objects.end()) continue;
     WEIR_CHECK(change->withdraws ? apply_withdrawal(*change, now_us, *entry)
                                  : apply_silence(*change, {{}, now_us, 0, user, change->comment}, entry->silences));
+  }
+  return {};
+}
+
+Result<void> check_withdrawn_firings(const std::vector<sql::Prepared>& prepared, const FiringSource& firings) {
+  using enum alert::Firing::State;
+  for (const sql::Prepared& one : prepared) {
+    const auto* const change = one.is_skipped ? nullptr : std::get_if<sql::SetSilence>(&one.what);
+    if (change == nullptr || change->firing.empty() || firings.is_loading(change->name)) continue;
+    const alert::FiringStore* const store = firings.store_of(change->name);
+    if (store == nullptr) continue;
+    uint64_t id = 0;
+    std::from_chars(change->firing.data(), change->firing.data() + change->firing.size(), id, 16);
+    const std::optional<alert::Firing> firing = store->find(id);
+    if (!firing)
+      return fail(SqlState::kUndefinedObject, fmt::format("alert \"{}\" has no firing {}", change->name, change->firing));
+    if (firing->state != kPending && firing->state != kQueued && firing->state != kWithdrawn)
+      return fail(SqlState::kObjectNotInPrerequisiteState,
+                  fmt::format("cannot withdraw firing {}: its state is {}, not pending or queued", change->firing,
+                              name_of(firing->state)));
   }
   return {};
 }

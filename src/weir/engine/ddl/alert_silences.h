@@ -1,10 +1,11 @@
-// Applies ALTER ALERT ... SILENCE and UNSILENCE to the stored objects. Performs no I/O.
+// Applies ALTER ALERT ... SILENCE, UNSILENCE and WITHDRAW to the stored objects. Performs no I/O.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "weir/engine/catalog/objects_file.h"
+#include "weir/engine/system/firing_source.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::engine {
@@ -13,5 +14,8 @@ namespace weir::engine {
 // the future; 42704 if UNSILENCE WHERE finds no silence; 54000 for too many silences.
 Result<void> apply_silences(const std::vector<sql::Prepared>& prepared, const std::string& user, int64_t now_us,
                             ObjectsFile& file);
+// Checks the firings that WITHDRAW FIRING names, if this node has those of the alert. Errors: 42704 for an unknown firing; 55000
+// for one that is neither pending, queued nor withdrawn.
+Result<void> check_withdrawn_firings(const std::vector<sql::Prepared>& prepared, const FiringSource& firings);
 
 }  // namespace weir::engine

@@ -29,6 +29,7 @@
 #include "weir/engine/definition_version.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/object_warnings.h"
+#include "weir/engine/status/served_firings.h"
 #include "weir/engine/status/version_report.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
@@ -299,6 +300,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
+  WEIR_CO_CHECK(check_withdrawn_firings(text.prepared, ServedFirings(deployment_)));
   WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   if (options.accepts) edit.accepted = defined;
@@ -331,7 +333,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
   WEIR_CO_CHECK(check_table_changes(change, context_.member_support().planner_version));
-  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, &plan->next, &defined));
+  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));
   WEIR_CO_CHECK(deployment_->check(change));
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
@@ -343,7 +345,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await create_topics(&text));
   WEIR_CO_CHECK(co_await prepare_connector_sources(&context_, &store_, change));
   default_topics_.record(std::move(chosen.topics), plan->next);
-  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, &plan->next, &defined));  // with the notes about tables
+  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));  // with the notes about tables
   co_await record_first_offsets(&context_, &*plan);
   WEIR_CO_CHECK(co_await topic.check_copy(&context_));
   const Result<void> applied = co_await deployment_->apply(change);

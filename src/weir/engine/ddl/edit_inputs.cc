@@ -11,6 +11,7 @@
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/request.h"
 #include "weir/sql/planning_cancel.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/ops/rank/top_n_final.h"
 #include "weir/streams/takeover/takeover_plan.h"
 #include "weir/streams/view/snapshot_cursor.h"
@@ -238,15 +239,18 @@ Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deploymen
   }
 }
 
-Task<Result<void>> check_file_version(Deployment* deployment, const Objects* next, const Names* defined) {
+Task<Result<void>> check_file_version(Deployment* deployment, DdlChange change, const Names* defined) {
+  const Objects* const next = &change.plan.next;
   const auto uses_new_syntax = [&](const std::string& name) {
     const sql::ObjectPtr object = next->catalog.find(name);
     if (object == nullptr) return false;
     return object->on_change != sql::OnChange::kUnstated ||
+           sql::reads_firings(next->catalog, object->reads, sql::ReadDepth::kInlined) ||
            (object->physical_plan != nullptr && streams::has_final_top_n(*object->physical_plan));
   };
   if (needs_version_4(deployment->objects().file) ||
-      (!needs_version_4(next->file) && std::ranges::none_of(*defined, uses_new_syntax)))
+      (!needs_version_4(next->file) && std::ranges::none_of(*defined, uses_new_syntax) &&
+       std::ranges::none_of(change.statements, &sql::Prepared::has_new_syntax)))
     co_return Result<void>();
   WEIR_CO_TRY(const bool is_supported, co_await deployment->supports_versions());
   if (is_supported) co_return Result<void>();

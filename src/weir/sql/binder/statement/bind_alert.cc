@@ -247,6 +247,17 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
   return others;
 }
 
+bool has_new_alert_syntax(const CreateAlertStatement& statement) {
+  const auto has_any = [](const std::vector<Option>& options, std::initializer_list<std::string_view> names) {
+    return std::ranges::any_of(options, [&](const Option& option) { return std::ranges::count(names, option.name.text) > 0; });
+  };
+  const auto has_url = [](const Option& argument) { return argument.value.text.contains("alert.url"); };
+  return has_any(statement.options, {"kind", "on_resolve", "panel", "remind_every"}) ||
+         std::ranges::any_of(statement.notifications, [&](const NotificationCall& call) {
+           return has_any(call.arguments, {"reply_to", "unsubscribe_url"}) || std::ranges::any_of(call.arguments, has_url);
+         });
+}
+
 }  // namespace
 
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema) {
@@ -298,7 +309,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   alert.backdates_table_loads = context.catalog.rules().backdates_table_loads;
   WEIR_CHECK(bind_notification_policy(text, statement, *object, alert));
   alert.object = std::move(object);
-  return Prepared{"CREATE ALERT", std::move(alert)};
+  return Prepared{.tag = "CREATE ALERT", .what = std::move(alert), .has_new_syntax = has_new_alert_syntax(statement)};
 }
 
 }  // namespace weir::sql

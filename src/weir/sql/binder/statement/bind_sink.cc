@@ -194,9 +194,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   result.sink.idle_default = idle_default_of(context.catalog);
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;
-  WEIR_CHECK(bind_on_delete(context, find_option(statement.options, "on_delete"), result));
+  const Option* const on_delete = find_option(statement.options, "on_delete");
+  WEIR_CHECK(bind_on_delete(context, on_delete, result));
   if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
-  return Prepared{"CREATE SINK", std::move(result)};
+  return Prepared{.tag = "CREATE SINK", .what = std::move(result), .has_new_syntax = on_delete != nullptr};
 }
 
 }  // namespace weir::sql
