@@ -24,6 +24,7 @@ constexpr WarningType kStoppedWarning{"Stopped", "Remove the cause, then run ALT
 constexpr WarningType kPausedWarning{"Paused", "Remove the cause, if there is one, then run ALTER ... RESUME."};
 constexpr WarningType kCatchingUpWarning{"Catching up", "Wait until the remaining records have been processed."};
 constexpr WarningType kInputWarning{"Delayed or incomplete input", "Check the inputs of the object."};
+constexpr WarningType kEditWarning{"Edit not accepted yet", "Accept the edit, or return to the previous definition."};
 constexpr WarningType kImportWarning{"Not shared with the cluster", "Resolve the conflict with the shared catalog."};
 constexpr WarningType kPlanWarning{"Outdated plan", "Drop and recreate the object, if its topics still have all records."};
 constexpr WarningType kStaleWarning{"Outdated rows", "Check the nodes with weir doctor, and the jobs with SHOW JOBS."};
@@ -108,6 +109,8 @@ std::string issue_text(const RowIssue& issue, const WarningSubject& subject, boo
 
 std::string failure_text(const Error& failure, const WarningSubject& subject, bool shows_details) {
   const std::string_view state = subject.is_paused ? "paused" : "stopped";
+  if (!shows_details && subject.is_paused && failure.code() == ErrorCode::kTopicAuthorizationFailed)
+    return "is paused: its owner lacks a required permission";
   if (!shows_details) return fmt::format("is {}: the reason is visible to its owner", state);
   const std::string reason = failure.message().empty() ? failure.describe() : failure.message();
   return subject.failure_mentions_pause ? "is " + reason : fmt::format("is {}: {}", state, reason);
@@ -192,6 +195,7 @@ std::vector<Warning> warning_objects(const WarningSubject& subject, bool shows_d
   }
   for (const streams::InputWarning& warning : status.input_warnings)
     add(kInputWarning, shows_details && !warning.detail.empty() ? warning.summary + ": " + warning.detail : warning.summary);
+  if (!subject.awaited_edit.empty()) add(kEditWarning, subject.awaited_edit);
   if (!subject.import_problem.empty())
     add(kImportWarning, "is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
   if (!subject.outdated_plan.empty()) add(kPlanWarning, subject.outdated_plan);

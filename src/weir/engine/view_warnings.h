@@ -27,6 +27,7 @@ struct WarningSubject {
   std::vector<std::string> stale_inputs = {};  // why its rows are outdated; each continues a sentence and names no object
   std::string import_problem = {};             // see ObjectStore::import_problem()
   std::string outdated_plan = {};              // see sql::DataflowTimes::outdated
+  std::string awaited_edit = {};               // why it, or a reader, waits for ACCEPT; continues a sentence
   // By RowIssue::view: its own, and those of the views whose issues it reports.
   std::map<std::string, std::vector<WarningAcknowledgement>> acknowledgements = {};
 };

@@ -22,19 +22,19 @@ bool lacks_saved_input(const Objects& objects, const ObjectEntry& reader) {
 
 void add_waiting_warning(const Objects& objects, const ObjectEntry& entry, WarningSubject& subject) {
   if (entry.frozen) {
-    subject.status.input_warnings.push_back({fmt::format(
-        "{}; to move it, run {}",
-        lacks_saved_input(objects, entry) ? "receives no changes, because the saved version that it waits on was discarded"
-                                          : "stays on its previous version, because an edit has lost history",
-        alter_statement(entry, "ACCEPT"))});
+    subject.awaited_edit = fmt::format("{}; to move it, run {}",
+                                       lacks_saved_input(objects, entry)
+                                           ? "receives no changes, because the saved version that it waits on was discarded"
+                                           : "stays on its previous version, because an edit has lost history",
+                                       alter_statement(entry, "ACCEPT"));
     return;
   }
   if (std::ranges::count(objects.file.saved, entry.name, &ObjectEntry::name) == 0) return;
   const auto awaits_it = [&](const ObjectEntry* output) { return output->frozen->awaited.contains(entry.name); };
   if (std::ranges::none_of(waiting_outputs(objects), awaits_it)) return;
-  subject.status.input_warnings.push_back(
-      {fmt::format("was rebuilt with loss, and its sinks and alerts stay on the previous version; run {} or REVERT",
-                   alter_statement(entry, "ACCEPT"))});
+  subject.awaited_edit =
+      fmt::format("was rebuilt with loss, and its sinks and alerts stay on the previous version; run {} or REVERT",
+                  alter_statement(entry, "ACCEPT"));
 }
 
 std::string saved_version_text(const Objects& objects, const ObjectEntry& saved) {

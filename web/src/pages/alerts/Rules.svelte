@@ -20,7 +20,7 @@
     if (about && about.state !== 'up to date') return { text: String(about.state), tone: about.state === 'stopped' ? 'bad' : '' };
     if (number_of(rule.failed)) return { text: `${count(rule.failed)} could not be sent`, tone: 'bad' };
     if (rule.silenced_until) return { text: 'silenced', tone: 'warn' };
-    return { text: number_of(rule.pending) ? `on, ${count(rule.pending)} waiting` : 'on', tone: '' };
+    return { text: number_of(rule.pending) ? `on, ${count(rule.pending)} pending` : 'on', tone: '' };
   };
 </script>
 
