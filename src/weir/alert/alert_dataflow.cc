@@ -106,9 +106,10 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
                         .inheritance = predecessor.inheritance_,
                         .tracker = predecessor.tracker_,
                         .firings = predecessor.firings_,
+                        .cooldown_us = predecessor.timer_update_.stored_cooldown_us(),
                         .time = predecessor.until_,
                         .clock_offset_us = predecessor.clock_offset_for(*this)},
-                       !has_event_time_);
+                       follows_wall_clock());
   if (predecessor.tick_ != streams::kNoTime) loads_.inherit(predecessor.loads_);
   existing_.inherit(predecessor.existing_);
   notifier_.inherit(predecessor.notifier_);
@@ -175,7 +176,8 @@ void AlertDataflow::update_progress(bool is_held) {
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
   const bool waits_for_time = rows_.has_deferred() || !cut_rows_.is_empty() || !view_rows_.is_empty() || tracker_.next_timer() ||
-                              graph_.next_event_timer() || notifier_.next_timer() || !periods_.is_known() || outbox_.is_held();
+                              graph_.next_event_timer() || notifier_.next_timer() || !periods_.is_known() || outbox_.is_held() ||
+                              (tick_ == streams::kNoTime && loads_.follows_wall_clock());
   return outbox_.has_changed() || notifier_.needs_review(now) || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
 
@@ -209,7 +211,7 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   } else if (is_view(input)) {
     view_rows_.add(input, rows);
   } else {
-    rows_.add(input, rows, tick_ == streams::kNoTime && loads_.contains(input));
+    rows_.add(input, rows, tick_ == streams::kNoTime && (loads_.contains(input) || loads_.follows_wall_clock()));
   }
   return Step::kDone;
 }
@@ -217,6 +219,20 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
 void AlertDataflow::limit_epoch(size_t bytes) {
   graph_.limit_epoch(bytes);
   view_rows_.set_limit(bytes / 2);
+}
+
+// Event time is behind the wall clock by the delay of the watermark. A change of a joined table must not wait that long if it can
+// withdraw a message.
+void AlertDataflow::set_input_times(TimestampUs now) {
+  const std::optional<TimestampUs> start = existing_.start(now);
+  rows_.set_start(start);
+  const bool has_started = tick_ != streams::kNoTime && until_ >= start.value_or(streams::kNoTime);
+  const int64_t lead_us = has_started ? longest_delay_us(inputs_) : 0;
+  for (size_t input = 0; definition_.policy.withdraws_on_resolve && input < inputs_.size(); ++input) {
+    if (!loads_.contains(input)) continue;
+    rows_.set_lead(input, lead_us);
+    if (!inputs_[input].checkpoint_topic.empty()) cut_rows_.set_lead(lead_us);
+  }
 }
 
 void AlertDataflow::hold_epoch(const Frontier& at) {
@@ -229,7 +245,7 @@ void AlertDataflow::hold_epoch(const Frontier& at) {
 }
 
 Step AlertDataflow::finish_epoch(const Frontier& at) {
-  if (!is_finishing_epoch_) rows_.set_start(existing_.start(tick_ != streams::kNoTime, at.now));
+  if (!is_finishing_epoch_) set_input_times(at.now);
   if (at.is_held) {
     hold_epoch(at);
     return Step::kDone;
@@ -237,6 +253,7 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   if (!is_finishing_epoch_) begin_epoch(at);
   // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
+    case Stage::kTimerUpdate: update_timers(at); return Step::kMoreOutput;
     case Stage::kBegin:
       if (begin_tick(at)) return Step::kMoreOutput;
       break;
@@ -248,7 +265,7 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   }
   rows_.end();
   view_rows_.end();
-  if (!has_event_time_) inheritance_.end_replay(until_);
+  if (follows_wall_clock() && tick_ != streams::kNoTime) inheritance_.end_replay(until_);
   if (until_ >= inheritance_.replay_end() && !periods_.is_known()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
   const TimestampUs unprocessed = std::min(rows_.first_deferred_tick().value_or(at.now), cut_rows_.next_tick().value_or(at.now));
   outbox_.on_progress({until_, clock_.is_idle() ? std::max(until_, unprocessed - kTickUs) : until_, at.now});
@@ -264,7 +281,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
   const TimestampUs done = until_;
   view_tick_.reset();
   if (has_event_time_) {
-    advance_event_time(at);
+    loads_.follows_wall_clock() ? advance_wall_clock(at) : advance_event_time(at);
     rows_.begin(done, until_, at.now);
     // A view that is looked up must change before the rows that have waited for it.
     const bool is_view_first =
@@ -275,11 +292,12 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     cut_rows_.release(done, at.now);
     if (view_tick_ && done == streams::kNoTime) cut_rows_.release(*view_tick_ - kTickUs, at.now);
     // The changes in view_rows_ are older than those in cut_rows_.
-    if (view_tick_) view_tick_ = std::min(*view_tick_, cut_rows_.next_tick().value_or(kNever));
+    if (view_tick_) view_tick_ = std::max(start_tick_, std::min(*view_tick_, cut_rows_.next_tick().value_or(kNever)));
     is_view_tick_live_ = done != streams::kNoTime;
     if (view_tick_ && is_view_tick_live_ && !rows_.next()) existing_.on_tick_without_records(*view_tick_, at);
     // In a replay, only the rows that still exist at its end fire.
     timers_from_ = tracker_.stores_rows() ? inheritance_.replay_end() : streams::kNoTime;
+    if (loads_.follows_wall_clock()) timers_from_ = std::max(timers_from_, until_);
   } else {
     until_ = std::max(at.now, done + 1);
     view_tick_ = until_;
@@ -288,7 +306,25 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
   }
   if (notifier_.needs_review(at.now)) notifier_.review_silences(until_, at.now);
   // The first tick also produces the rows that a plan has without any input, such as a count of 0.
-  if (view_rows_.is_empty() && (has_event_time_ || tick_ != streams::kNoTime)) view_tick_.reset();
+  if (view_rows_.is_empty() && (!follows_wall_clock() || tick_ != streams::kNoTime)) view_tick_.reset();
+  if (timer_update_.is_pending()) stage_ = Stage::kTimerUpdate;
+}
+
+void AlertDataflow::advance_wall_clock(const Frontier& at) {
+  clock_.advance(at);
+  if (!loads_.have_caught_up(at)) return;
+  until_ = std::max(until_, floor_tick(at.now));
+  if (tick_ != streams::kNoTime) return;
+  until_ = start_tick_ = live_tick_ = tick_of(at.now);
+  if (definition_.skips_history) inheritance_.begin_replay(until_);
+}
+
+void AlertDataflow::update_timers(const Frontier& at) {
+  // After a start, event time is that of the last tick until the sources have been idle for some seconds.
+  const TimestampUs now = floor_tick(at.now + std::min<int64_t>(clock_.offset_us().value_or(0), 0));
+  timer_update_.step(tick_, std::max(now, until_));
+  apply_transitions(at);
+  if (!timer_update_.is_pending()) stage_ = Stage::kBegin;
 }
 
 void AlertDataflow::advance_event_time(const Frontier& at) {
@@ -320,8 +356,9 @@ TimestampUs AlertDataflow::notifier_tick() const {
 
 // Returns false if there is nothing to do until event time advances.
 bool AlertDataflow::begin_tick(const Frontier& at) {
-  const TimestampUs with_rows = std::min(
-      {rows_.next().value_or(kNever), cut_rows_.next_tick().value_or(kNever), view_tick_.value_or(kNever), graph_timer_tick()});
+  const TimestampUs with_rows =
+      std::max(start_tick_, std::min({rows_.next().value_or(kNever), cut_rows_.next_tick().value_or(kNever),
+                                      view_tick_.value_or(kNever), graph_timer_tick()}));
   if (until_ >= inheritance_.replay_end() && with_rows > inheritance_.replay_end()) inheritance_.pass_rows_to(tracker_);
   apply_transitions(at);
   const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
@@ -329,7 +366,7 @@ bool AlertDataflow::begin_tick(const Frontier& at) {
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
   if (next > inheritance_.replay_end()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
-  if (tick_ == streams::kNoTime) has_event_time_ ? loads_.on_first_tick() : existing_.on_snapshot(next);
+  if (tick_ == streams::kNoTime) follows_wall_clock() ? existing_.on_snapshot(next) : loads_.on_first_tick();
   tick_ = next;
   put_metadata(metadata_, kTickKey, tick_);
   stage_ = with_rows == next ? Stage::kRows : Stage::kTimers;
@@ -345,7 +382,7 @@ void AlertDataflow::take_chunk() {
   }
   if (!chunk_) chunk_ = loads_.take(rows_, cut_rows_);
   if (!chunk_) chunk_ = rows_.take(tick_);
-  if (!chunk_) chunk_ = cut_rows_.take(tick_);
+  if (!chunk_) chunk_ = cut_rows_.take(tick_ == start_tick_ ? kNever : tick_);
   if (chunk_ && is_view(chunk_->input) && is_view_tick_live_) live_tick_ = tick_;
   stage_ = chunk_ ? Stage::kChunk : Stage::kGraph;
 }
@@ -413,72 +450,6 @@ void AlertDataflow::fire_due_timers(const Frontier& at) {
     tracker_.expire_next_timer();
     apply_transitions(at);
   }
-}
-
-void AlertDataflow::apply_transitions(const Frontier& at) {
-  while (const std::optional<KeyTracker::Transition> transition = tracker_.take_transition()) {
-    if (transition->action == KeyAction::kEndCooldown)
-      inheritance_.end_cooldown(transition->key, transition->due);
-    else
-      apply_transition(*transition, at);
-  }
-}
-
-void AlertDataflow::apply_transition(const KeyTracker::Transition& transition, const Frontier& at) {
-  FiringKey key{transition.appeared, transition.id};
-  if (key.id == 0) key.id = firing_id(definition_.name, inheritance_.generation(), transition.key, key.appeared);
-  std::optional<FiringRecord> record = firings_.find_open(key);
-  if (!record || record->firing.state != Firing::State::kWaiting) {
-    WEIR_ASSERT(transition.action == KeyAction::kWait && !transition.row.empty(), key.id);
-    record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared},
-                          .is_live = !has_event_time_ || live_tick_ >= key.appeared};
-    if (definition_.skips_history && key.appeared <= inheritance_.replay_end()) record->is_live = true;
-  }
-  Firing& firing = record->firing;
-  firing.due = transition.due;
-  const std::string_view missed = transition.action == KeyAction::kFire ? missed_reason(*record, at.now) : std::string_view();
-  if (!missed.empty()) tracker_.end_cooldown(transition.key, firing.due, firing.due);
-  // A replay adds no history; the inherited history covers that period.
-  const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.stores_rows());
-  if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
-
-  firing.updated_at = moment(at).now;
-  if (transition.action == KeyAction::kCancel) {
-    firing.state = Firing::State::kCancelled;
-  } else {
-    if (!transition.row.empty()) set_row(*record, transition.row, *definition_.plan->schema);
-    if (record->schema == nullptr || !transition.row.empty())
-      firing.evidence = evidence_.find(transition.key, transition.row.empty() ? record->row : transition.row);
-    firing.topics = evidence_.topics();
-    // Without a delay, a key that waits for the end of its cooldown is firing already.
-    const bool is_immediate = definition_.delay_us == 0 && tracker_.stores_rows() && tick_ > inheritance_.replay_end();
-    if ((transition.action == KeyAction::kFire || is_immediate) && !notifier_.is_observed())
-      periods_.on_firing(transition.key, *record);
-  }
-  if (!missed.empty()) {
-    firing.state = Firing::State::kMissed;
-    firing.last_error = missed;
-  } else if (transition.action == KeyAction::kFire) {
-    return notifier_.on_firing(*std::move(record), transition.key, moment(at));
-  }
-  if (transition.action == KeyAction::kWait) return firings_.put(*record);
-  notifier_.finish(*record, moment(at));
-}
-
-// The reason not to send a firing that is due, or an empty string if it should be sent.
-std::string_view AlertDataflow::missed_reason(const FiringRecord& record, TimestampUs now) const {
-  const Firing& firing = record.firing;
-  if (definition_.notifications.empty() || (notifier_.is_observed() && !misses_when_observed_)) return {};
-  const bool is_replayed = has_event_time_ && firing.due <= inheritance_.replay_end();
-  if (!definition_.notifies_existing && (is_replayed || existing_.contains(firing.appeared, record.is_live)))
-    return "the row existed before the alert, which has notify_existing = false";
-  if (record.is_live) return {};
-  if (inheritance_.generation() == 0 && firing.due < definition_.notify_from_us)
-    return "was due before this alert replaced its previous definition";
-  // On an idle source, event time may lag the wall clock. That lag does not make a row late if it was detected in time.
-  const TimestampUs noticed = clock_.is_idle() && !notifier_.is_observed() ? std::max(firing.updated_at, until_) : now;
-  if (std::min(noticed, now) - kLateMaxUs > firing.due) return "detected more than an hour after it was due";
-  return {};
 }
 
 }  // namespace weir::alert

@@ -12,7 +12,7 @@
 // - A firing that was due more than kLateMaxUs before the epoch that detected it is listed as missed and not sent, so replays
 //   send nothing.
 // - If all inputs are views, time is the wall clock and each epoch is one tick. If there is also a source, the changes of a view
-//   join the next tick of event time.
+//   join the next tick of event time. If those sources are all tables, event time is the wall clock (table_loads.h).
 // - A held epoch has no tick, and the rows of captured tables join ticks by whole releases (cut_rows.h).
 // - now() is the time of the tick, so a replay finds the same rows.
 #pragma once
@@ -32,6 +32,7 @@
 #include "weir/alert/firing/inheritance.h"
 #include "weir/alert/firing/key_tracker.h"
 #include "weir/alert/firing/period_store.h"
+#include "weir/alert/firing/timer_update.h"
 #include "weir/alert/row_filter.h"
 #include "weir/alert/table_loads.h"
 #include "weir/alert/tick_rows.h"
@@ -113,14 +114,18 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
 
  private:
   // The stages of processing one tick.
-  enum class Stage : uint8_t { kBegin, kRows, kChunk, kGraph, kKeys, kTimers };
+  enum class Stage : uint8_t { kTimerUpdate, kBegin, kRows, kChunk, kGraph, kKeys, kTimers };
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
+  bool follows_wall_clock() const { return !has_event_time_ || loads_.follows_wall_clock(); }
+  void set_input_times(TimestampUs now);
   void hold_epoch(const streams::Frontier& at);
   void begin_epoch(const streams::Frontier& at);
   void update_progress(bool is_held);
   void advance_event_time(const streams::Frontier& at);
+  void advance_wall_clock(const streams::Frontier& at);
+  void update_timers(const streams::Frontier& at);
   // The tick in which the result of the plan next changes without input.
   TimestampUs graph_timer_tick() const;
   bool begin_tick(const streams::Frontier& at);
@@ -129,6 +134,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void finish_graph_epoch(const streams::Frontier& at);
   void apply_key_changes(const streams::Frontier& at);
   void fire_due_timers(const streams::Frontier& at);
+  // alert_transitions.cc
   void apply_transitions(const streams::Frontier& at);
   void apply_transition(const KeyTracker::Transition& transition, const streams::Frontier& at);
   std::string_view missed_reason(const FiringRecord& record, TimestampUs now) const;
@@ -157,6 +163,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   Outbox outbox_;
   Notifier notifier_;
   PeriodStore periods_{definition_, has_event_time_, tracker_, firings_, metadata_};
+  TimerUpdate timer_update_{definition_, metadata_, tracker_, firings_};
   const std::vector<streams::Batch> no_changes_;
 
   std::vector<EvidenceStore::KeyedRecord> new_evidence_;  // of the last chunk
@@ -165,6 +172,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   std::optional<TickRows::Chunk> chunk_;        // the input that the plan has not finished
   TimestampUs tick_ = streams::kNoTime;         // the last tick that was started
   TimestampUs until_ = streams::kNoTime;        // the current event time
+  TimestampUs start_tick_ = streams::kNoTime;   // has all earlier input; see TableLoads::follows_wall_clock()
   std::optional<TimestampUs> view_tick_;        // the tick that this epoch's view changes join
   bool is_view_tick_live_ = false;              // the view changes are not the initial snapshot
   TimestampUs live_tick_ = streams::kNoTime;    // the last tick that live view changes joined

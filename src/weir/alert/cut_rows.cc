@@ -5,6 +5,7 @@
 
 #include "weir/alert/metadata_table.h"
 #include "weir/columnar/time/infinity.h"
+#include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/source/partition_watermark.h"
 #include "weir/streams/weighted_rows.h"
 
@@ -79,7 +80,8 @@ void CutRows::release(TimestampUs done, TimestampUs now) {
   if (held == next) return;
   const TimestampUs time = streams::PartitionWatermark::plausible_time(take_time(kCutEventTime), take_time(kCutRecordTime), now);
   if (time == streams::kNoTime && done == streams::kNoTime) return;  // the changes of views wait for the first tick
-  put_metadata(table_, cut_tick_key(held), tick_of(std::max({time, done, streams::kNoTime + kTickUs})));
+  put_metadata(table_, cut_tick_key(held),
+               tick_of(std::max({streams::shifted_time(time, -lead_us_), done, streams::kNoTime + kTickUs})));
   put_metadata(table_, kHeldCutChunk, next);
 }
 

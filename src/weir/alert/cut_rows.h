@@ -29,6 +29,8 @@ class CutRows {
 
   // `input` may also be a view, whose changes then keep their place among the cuts.
   void add(size_t input, const columnar::Batch& rows);
+  // The rows count `lead_us` before their time.
+  void set_lead(int64_t lead_us) { lead_us_ = lead_us; }
   // Assigns a tick after `done` to the rows that have none.
   void release(TimestampUs done, TimestampUs now);
   std::optional<TimestampUs> next_tick() const;
@@ -43,6 +45,7 @@ class CutRows {
 
   const std::vector<streams::SourceDefinition>& inputs_;
   const bool uses_oldest_time_;
+  int64_t lead_us_ = 0;
   streams::Table table_{"cuts", streams::Table::Order::kHashed};
 };
 

@@ -22,20 +22,13 @@ void ExistingRows::inherit(const ExistingRows& predecessor) {
   }
 }
 
-std::optional<TimestampUs> ExistingRows::start(bool has_ticked, TimestampUs now) {
-  const std::optional<TimestampUs> stored = find_metadata(metadata_, kExistingBeforeKey);
-  if (definition_.notifies_existing) {
-    if (stored) metadata_.erase(kExistingBeforeKey);
-    return std::nullopt;
-  }
-  if (stored) return stored;
-  const TimestampUs time = has_ticked || definition_.built_us == 0 ? now : definition_.built_us;
-  put_metadata(metadata_, kExistingBeforeKey, time);
-  return time;
+std::optional<TimestampUs> ExistingRows::start(TimestampUs now) {
+  if (!find_metadata(metadata_, kExistingBeforeKey))
+    put_metadata(metadata_, kExistingBeforeKey, definition_.built_us == 0 ? now : definition_.built_us);
+  return definition_.notifies_existing ? std::nullopt : find_metadata(metadata_, kExistingBeforeKey);
 }
 
 void ExistingRows::on_snapshot(TimestampUs tick) {
-  if (definition_.notifies_existing) return;
   std::string ticks;
   append_time(ticks, tick);
   ticks += metadata_.find(kSnapshotTicksKey).value_or("").substr(0, (kSnapshotTicksMax - 1) * kTimeBytes);
@@ -43,7 +36,7 @@ void ExistingRows::on_snapshot(TimestampUs tick) {
 }
 
 void ExistingRows::on_tick_without_records(TimestampUs tick, const streams::Frontier& at) {
-  if (definition_.notifies_existing || find_metadata(metadata_, kCaughtUpTickKey)) return;
+  if (find_metadata(metadata_, kCaughtUpTickKey)) return;
   if (std::ranges::all_of(at.inputs, &streams::Watermark::is_at_end)) put_metadata(metadata_, kCaughtUpTickKey, tick);
 }
 

@@ -18,8 +18,9 @@ class ExistingRows {
   ExistingRows(const Definition& definition, streams::Table& metadata) : definition_(definition), metadata_(metadata) {}
 
   void inherit(const ExistingRows& predecessor);
-  // Returns the wall clock time at which the option took effect, or nullopt without the option. The first call stores it.
-  std::optional<TimestampUs> start(bool has_ticked, TimestampUs now);
+  // Returns the wall clock time at which the alert was created, or nullopt without the option. The first call stores that time
+  // even then, because an edit may add the option.
+  std::optional<TimestampUs> start(TimestampUs now);
   // `tick` has the current rows of views, whose age is unknown.
   void on_snapshot(TimestampUs tick);
   // Once the sources have been read, the changes of views are new, even if event time is still before the start.

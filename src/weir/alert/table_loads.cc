@@ -71,6 +71,8 @@ TableLoads::TableLoads(const Definition& definition, const std::vector<streams::
   if (!definition.backdates_table_loads) return;
   std::map<const streams::PlanNode*, InputRoles> known;
   const InputRoles& roles = input_roles(*definition.plan, inputs, known);
+  const auto views = static_cast<size_t>(std::ranges::count(inputs, "", &streams::SourceDefinition::topic));
+  follows_wall_clock_ = !roles.has_events && views > 0 && views < inputs.size();
   bool splits_cuts = false;
   for (size_t i = 0; i < inputs.size(); ++i) {
     if (inputs[i].topic.empty() || is_event_source(inputs[i]) || roles.unjoined.contains(i) || roles.looked_up.contains(i)) {
@@ -85,6 +87,14 @@ TableLoads::TableLoads(const Definition& definition, const std::vector<streams::
 }
 
 bool TableLoads::contains(size_t input) const { return std::ranges::count(tables_, input, &JoinedTable::input) > 0; }
+
+bool TableLoads::have_caught_up(const streams::Frontier& at) const {
+  if (at.inputs.size() != inputs_.size()) return false;
+  for (size_t i = 0; i < inputs_.size(); ++i) {
+    if (!inputs_[i].topic.empty() && !at.inputs[i].has_caught_up()) return false;
+  }
+  return true;
+}
 
 void TableLoads::inherit(const TableLoads& predecessor) {
   for (const JoinedTable& table : tables_) {

@@ -1,5 +1,6 @@
 // Moves the initial load of a joined table to an alert's first tick, so that a table that is younger than the events does not
-// give them its own date (docs/alerts.md, "Joined tables").
+// give them its own date (docs/alerts.md, "Joined tables"). Also recognizes an alert that joins views with tables, and has no
+// events.
 //
 // Owner: AlertDataflow. Performs no I/O.
 //
@@ -26,6 +27,11 @@ class TableLoads {
 
   // Whether the load of this input can be moved.
   bool contains(size_t input) const;
+  // Whether the alert reads views and tables, but no events. The time of a table says nothing about the age of a view's rows, so
+  // such an alert follows the wall clock, and its first tick has all of its initial input.
+  bool follows_wall_clock() const { return follows_wall_clock_; }
+  // Whether every source has been read to its end, or nearly.
+  bool have_caught_up(const streams::Frontier& at) const;
   // For a predecessor that has had its first tick.
   void inherit(const TableLoads& predecessor);
 
@@ -50,6 +56,7 @@ class TableLoads {
   const std::vector<streams::SourceDefinition>& inputs_;
   streams::Table& metadata_;
   std::vector<JoinedTable> tables_;
+  bool follows_wall_clock_ = false;
   bool needs_events_ = false;               // the result is empty before the first event
   std::vector<TickRows::Range> remaining_;  // during the first tick
 };

@@ -7,6 +7,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/decode/change_event.h"
 #include "weir/streams/late/origin.h"
+#include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/source/partition_watermark.h"
 
 namespace weir::alert {
@@ -82,14 +83,16 @@ void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
     const Chunk& chunk = batches_[batch];
     const columnar::Column& times = *chunk.rows.columns[time_column(sources_[chunk.input])];
     const columnar::Column& stamps = *chunk.rows.columns[hidden_column(sources_[chunk.input], HiddenColumn::kTimestamp)];
+    const auto lead_us = leads_us_.find(chunk.input);
+    const bool has_lead = lead_us != leads_us_.end();
     for (uint32_t row = 0; row < chunk.rows.rows; ++row) {
       TimestampUs time = times.is_null(row) ? done : times.get<TimestampUs>(row);
       time = streams::PartitionWatermark::plausible_time(
           time, stamps.is_null(row) ? streams::kNoTime : stamps.get<TimestampUs>(row), now);
       if (start_ && !stamps.is_null(row) && stamps.get<TimestampUs>(row) < *start_)
         time = std::min(time, floor_tick(*start_) - 1);
-      time = std::max(time, done);
-      if (!sources_[chunk.input].key.empty()) time = ordered_time(chunk, row, time);
+      time = std::max(has_lead ? streams::shifted_time(time, -lead_us->second) : time, done);
+      if (has_lead || !sources_[chunk.input].key.empty()) time = ordered_time(chunk, row, time);
       if (time < until && !is_deferred_[batch]) {
         due_.push_back({tick_of(time), batch, row});
       } else {

@@ -33,6 +33,8 @@ class TickRows {
   void add(size_t input, const columnar::Batch& rows, bool is_deferred = false);
   // Records that were written before `start` join a tick up to it, so that they share no tick with later events.
   void set_start(std::optional<TimestampUs> start) { start_ = start; }
+  // The rows of this input count `lead_us` before their time, and stay in the order of their partition.
+  void set_lead(size_t input, int64_t lead_us) { leads_us_[input] = lead_us; }
   // Starts an epoch: event time is at tick `until`, and the ticks up to `done` have been processed.
   void begin(TimestampUs done, TimestampUs until, TimestampUs now);
   // The next tick that has rows, up to `until`.
@@ -81,6 +83,7 @@ class TickRows {
   size_t taken_ = 0;
   std::vector<bool> is_deferred_;  // by batch
   std::optional<TimestampUs> start_;
+  std::map<size_t, int64_t> leads_us_;
   std::map<std::pair<size_t, int32_t>, TimestampUs> latest_;  // for ordered_time(), by input and partition
   TimestampUs until_ = streams::kNoTime;
   streams::Table deferred_;  // time, input, partition, offset -> row

@@ -53,6 +53,8 @@ struct DeliveryOutcome {
 };
 DeliveryOutcome outcome_of(const FiringRecord& record, size_t message);
 
+bool began_cooldown(const Firing& firing);
+
 // `generation` is the number of edits of the alert.
 uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared);
 

@@ -29,11 +29,6 @@ constexpr char kPresentRow = 'r';  // then the key and a row that the predecesso
 constexpr char kTrackedRow = 'n';  // then the new key and a firing; the mark is its record. Both definitions have a row key
 constexpr char kNoCooldown = 'x';  // then the key; `fired` is the time of a firing whose cooldown has ended early
 
-bool began_cooldown(const Firing& firing) {
-  using enum Firing::State;
-  return firing.state != kMissed && firing.state != kSilenced && firing.state != kWithdrawn;
-}
-
 std::string identity_text(const columnar::Value& value) { return value.is_null() ? std::string() : '=' + text_of(value); }
 
 std::string mask_of(const std::vector<std::optional<std::string>>& identity) {
@@ -140,8 +135,9 @@ class Inheritance::Importer {
 
   // The history is bounded, but the cooldowns and current rows are complete.
   void add_keys() {
-    old_.tracker.for_each_cooldown(
-        [&](std::string_view key, TimestampUs fired) { successor_.merge(kByKey + std::string(key), {.fired = fired}); });
+    old_.tracker.for_each_cooldown([&](std::string_view key, TimestampUs until) {
+      successor_.merge(kByKey + std::string(key), {.fired = until - old_.cooldown_us});
+    });
     old_.tracker.for_each_row(
         [&](std::string_view key_and_row) { successor_.marks_.put(kPresentRow + std::string(key_and_row), {}); });
   }

@@ -31,6 +31,7 @@ class Inheritance {
     const Inheritance& inheritance;
     const KeyTracker& tracker;
     const FiringStore& firings;
+    int64_t cooldown_us;                     // of the timers in `tracker`
     TimestampUs time;                        // the event time that the predecessor has reached
     std::optional<int64_t> clock_offset_us;  // see alert_clock.h; nullopt unless both alerts use the same event time
   };

@@ -128,6 +128,30 @@ void KeyTracker::end_cooldown(const std::string& key, TimestampUs fired, Timesta
     apply_step(key, state, with_cooldown(state, streams::kNoTime, at, times_), {});
 }
 
+void KeyTracker::extend_cooldown(const std::string& key, TimestampUs fired, TimestampUs at) {
+  const KeyState state = state_of(key);
+  const TimestampUs until = fired + times_.cooldown_us;
+  if (until <= std::max(at, cooldown_end(state))) return;
+  const bool is_waiting = state.phase == KeyState::Phase::kWaiting;
+  KeyStep next = with_cooldown(state, until, at, times_);
+  if (is_waiting) next.state.expires_at = std::max(next.state.expires_at, state.expires_at);
+  if (!is_waiting && (!stores_rows_ || !row_of(key).empty())) next.state.phase = KeyState::Phase::kFired;
+  apply_step(key, state, next, {});
+}
+
+void KeyTracker::update_timers(size_t range, int64_t former_cooldown_us, TimestampUs tick, TimestampUs now) {
+  std::vector<std::string> keys;
+  states_.scan_range(range, [&](std::string_view key, std::string_view) {
+    keys.emplace_back(key);
+    return true;
+  });
+  for (const std::string& key : keys) {
+    const KeyState state = state_of(key);
+    const KeyStep next = with_times(state, former_cooldown_us, tick, now, times_);
+    if (next.state != state) apply_step(key, state, next, {});
+  }
+}
+
 bool KeyTracker::repeat(const std::string& key, const FiringKey& firing, TimestampUs at) {
   if (!definition_.row_key) {
     const KeyState state = state_of(key);
@@ -191,7 +215,7 @@ void KeyTracker::for_each_row(FunctionRef<void(std::string_view)> visit) const {
 void KeyTracker::for_each_cooldown(FunctionRef<void(std::string_view, TimestampUs)> visit) const {
   states_.scan_all([&](std::string_view key, std::string_view) {
     const TimestampUs until = cooldown_end(state_of(key));
-    if (until != streams::kNoTime) visit(key, until - times_.cooldown_us);
+    if (until != streams::kNoTime) visit(key, until);
     return true;
   });
 }

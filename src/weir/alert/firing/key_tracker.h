@@ -57,6 +57,10 @@ class KeyTracker {
 
   // Ends the cooldown that began with a firing at `fired`, if it is still running.
   void end_cooldown(const std::string& key, TimestampUs fired, TimestampUs at);
+  // Lets the cooldown of a firing at `fired` apply, unless it has ended by `at` or a later one is running.
+  void extend_cooldown(const std::string& key, TimestampUs fired, TimestampUs at);
+  // Applies with_times() to the keys in one of streams::kRanges ranges.
+  void update_timers(size_t range, int64_t former_cooldown_us, TimestampUs tick, TimestampUs now);
   // Lets a firing whose row exists fire once more. Returns false if another firing takes its place.
   bool repeat(const std::string& key, const FiringKey& firing, TimestampUs at);
   // See KeyRows::adopt().
@@ -71,7 +75,7 @@ class KeyTracker {
   // Returns a row of the key, or an empty string if it has none or is waiting to fire.
   std::string notified_row(std::string_view key) const;
   void for_each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
-  void for_each_cooldown(FunctionRef<void(std::string_view key, TimestampUs fired)> visit) const;
+  void for_each_cooldown(FunctionRef<void(std::string_view key, TimestampUs until)> visit) const;
 
   const KeyRows& key_rows() const { return key_rows_; }
   std::vector<streams::Table*> row_tables() { return key_rows_.tables(); }

@@ -79,6 +79,14 @@ KeyStep with_cooldown(const KeyState& state, TimestampUs until, TimestampUs at, 
   return state.phase == Phase::kWaiting ? wait_for_row(idle, state.appeared, state.id, at, times) : KeyStep{idle};
 }
 
+KeyStep with_times(const KeyState& state, int64_t former_cooldown_us, TimestampUs tick, TimestampUs now, const KeyTimes& times) {
+  TimestampUs until = times.cooldown_us == 0 ? streams::kNoTime : cooldown_end(state);
+  if (until != streams::kNoTime) until += times.cooldown_us - former_cooldown_us;
+  if (state.phase == Phase::kWaiting) return with_cooldown(state, until, std::max(tick, std::min(state.expires_at, now)), times);
+  if (until <= tick) return {};
+  return {{.phase = state.phase, .expires_at = until}};
+}
+
 KeyStep with_history(const KeyStep& wait, const KeyHistory& history, const KeyTimes& times) {
   WEIR_ASSERT(wait.action == KeyAction::kWait);
   const TimestampUs at = wait.state.appeared;

@@ -59,6 +59,10 @@ KeyStep wait_for_row(const KeyState& state, TimestampUs appeared, uint64_t id, T
 // Replaces the cooldown with one that ends at `until`, which may be streams::kNoTime.
 KeyStep with_cooldown(const KeyState& state, TimestampUs until, TimestampUs at, const KeyTimes& times);
 
+// Applies other times to a state that was computed with `former_cooldown_us`. `tick` is the last one that was processed. A firing
+// does not move to before `now`.
+KeyStep with_times(const KeyState& state, int64_t former_cooldown_us, TimestampUs tick, TimestampUs now, const KeyTimes& times);
+
 // The history of a key under the alert's previous definition.
 struct KeyHistory {
   bool is_notified = false;                      // a notification was already sent for this row

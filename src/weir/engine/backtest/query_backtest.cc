@@ -435,6 +435,11 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
     WEIR_CO_CHECK(co_await read_backtest_cuts(&context_.cluster, state.get(), dataflow->plan(), patience));
     WEIR_CO_CHECK(co_await replay_backtest_records(&context_, &query, state.get()));
   }
+  if (state->alert.table_loads().follows_wall_clock()) {
+    streams::Frontier at = state->next_epoch(statement.now);
+    at.inputs.resize(state->alert.inputs().size());  // they have all been read
+    state->add({.at = std::move(at), .has_backtest_time = true});
+  }
   // The event time of a new alert continues from the newest record. A skipped history ends once the sources are idle.
   const bool skips_history = std::get<alert::Definition>(dataflow->definition).skips_history;
   const int64_t idle_max_us = skips_history ? alert::AlertClock::kIdleMinUs : 0;

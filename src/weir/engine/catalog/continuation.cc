@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/alert/firing/timer_update.h"
 #include "weir/alert/input_conversion.h"
 #include "weir/engine/catalog/definitions.h"
 #include "weir/streams/plan_properties.h"
@@ -72,6 +73,14 @@ RowMapping view_copy_mapping(const Takeover& view) {
   return copy;
 }
 
+// The delay and the cooldown of an alert may differ, because its timers can be updated.
+bool has_same_output(const DataflowDefinition& old, const DataflowDefinition& next) {
+  if (!next.is_alert()) return output_text(old) == output_text(next);
+  const auto& before = std::get<alert::Definition>(old.definition);
+  const auto& after = std::get<alert::Definition>(next.definition);
+  return before.key == after.key && before.row_key == after.row_key;
+}
+
 class ContinuationPlanner {
  public:
   ContinuationPlanner(const DataflowDefinition& old, const DataflowDefinition& next, const Continuations& views)
@@ -83,7 +92,7 @@ class ContinuationPlanner {
 
   Result<Continuation> run() {
     if (old_.definition.index() != next_.definition.index()) return cannot_continue("it is another kind of object");
-    if (!next_.is_view() && (old_.name != next_.name || output_text(old_) != output_text(next_)))
+    if (!next_.is_view() && (old_.name != next_.name || !has_same_output(old_, next_)))
       return cannot_continue("its name, key, target or options differ");
     std::vector<const streams::PlanNode*> leaves;
     collect_input_leaves(*next_.plan(), leaves);
@@ -158,6 +167,8 @@ class ContinuationPlanner {
     }
     WEIR_CHECK(check_output(std::ranges::any_of(edit.inputs, &streams::EditedInput::may_differ), takeover));
     if (next_.is_alert()) takeover.own_tables = alert::input_conversions(inputs_);
+    if (next_.is_alert() && output_text(old_) != output_text(next_))
+      takeover.own_tables["notes"] = alert::TimerUpdate::metadata_conversion(std::get<alert::Definition>(old_.definition));
     if (next_.connector() != nullptr && !reads_same_columns()) {
       takeover.own_tables["held input"] = [](std::string_view, std::string_view, streams::Table&) -> Result<void> {
         return cannot_continue("it has not reached its target yet, and must be rebuilt");

@@ -254,10 +254,12 @@ bool EditPlanner::prefers_continuation(const Subject& subject, const Reuse& cont
 std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entry) const {
   if (request_.facts == nullptr || before_.dataflow(old) == nullptr) return "";
   const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
-  // An alert or a sink that only forwards records needs no history.
-  const bool needs_history = wanted.is_view() || (wanted.is_alert() ? !streams::is_append_only(*wanted.plan())
-                                                                    : effect_of(*before_.dataflow(old), &wanted) ==
-                                                                          ObjectChange::Effect::kOverwritesRows);
+  // An alert or a sink that only forwards records needs no history, unless it delays them.
+  const auto* const alert = std::get_if<alert::Definition>(&before_.dataflow(old)->definition);
+  const bool needs_history =
+      wanted.is_view() ||
+      (alert != nullptr ? alert->delay_us > 0 || !streams::is_append_only(*wanted.plan())
+                        : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
   return needs_history ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_, request_.copied_table,
                                     request_.truncated_table},
                                    old, wanted)

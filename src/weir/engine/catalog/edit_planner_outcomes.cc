@@ -25,6 +25,21 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.recipe = std::move(recipe);
 }
 
+bool may_fire_earlier(const DataflowDefinition& old, const DataflowDefinition& next) {
+  const auto* const before = std::get_if<alert::Definition>(&old.definition);
+  const auto* const after = std::get_if<alert::Definition>(&next.definition);
+  return before != nullptr && after != nullptr &&
+         (after->delay_us < before->delay_us || after->cooldown_us < before->cooldown_us);
+}
+
+// Whether a rebuild of this sink or alert with loss must wait for ACCEPT. An incident alert that reads only sources has no
+// results to protect, and its new condition is wanted at once.
+bool protects_results(const DataflowDefinition& running, const DataflowDefinition& wanted, const sql::Object& object) {
+  const auto* const alert = std::get_if<alert::Definition>(&running.definition);
+  return alert == nullptr || !wanted.views.empty() || alert->policy.withdraws_on_resolve ||
+         object.alert_kind == sql::AlertKind::kNotification;
+}
+
 }  // namespace
 
 void EditPlanner::wait(Subject& subject, VersionIds awaited) {
@@ -124,6 +139,7 @@ void EditPlanner::take_over(Subject& subject, const Reuse& reuse) {
     const bool loses_rows = shortens_ttl(old, entry) || std::ranges::any_of(inlined_by(old), expires_earlier);
     if (loses_rows && effect_of(wanted, nullptr) == ObjectChange::Effect::kOverwritesRows)
       subject.change.effect = ObjectChange::Effect::kOverwritesRows;
+    if (may_fire_earlier(*subject.running, wanted)) subject.change.effect = ObjectChange::Effect::kMayNotify;
     return;
   }
   if (shortens_ttl(old, entry)) {
@@ -156,8 +172,8 @@ void EditPlanner::rebuild(Subject& subject) {
     const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
     subject.change.loss = loss_of(*old, entry);
     subject.change.loses_records = !subject.change.loss.empty();
-    // An alert that reads only sources has no results to protect, and its new condition is wanted at once.
-    if (subject.change.loses_records && !subject.is_accepted && (!wanted.is_alert() || !wanted.views.empty()))
+    if (subject.change.loses_records && !subject.is_accepted &&
+        protects_results(*subject.running, wanted, *next_.catalog.find(entry.name)))
       return wait(subject, {{entry.name, old->frozen ? old->frozen->since_us : edit_.id}});
     subject.change.effect = effect_of(*subject.running, &wanted);
     if (rereads_same_rows(subject, wanted)) subject.change.effect = ObjectChange::Effect::kNone;

@@ -185,6 +185,7 @@ class LossFinder {
     return std::ranges::all_of(dataflow.sources, [&](const streams::SourceDefinition& source) {
       if (source.topic != topic || (source.range.since_ms && until_ms < *source.range.since_ms)) return true;
       if (!dataflow.is_view() && !dataflow.is_alert()) return false;
+      if (have_fired(dataflow, source, until_ms, running)) return true;
       std::set<const PlanNode*> seen;
       for (std::vector<const PlanNode*> open{dataflow.plan().get()}; !open.empty();) {
         const PlanNode& step = *open.back();
@@ -195,6 +196,16 @@ class LossFinder {
       }
       return true;
     });
+  }
+
+  // An alert that only forwards records needs them during its delay.
+  bool have_fired(const DataflowDefinition& dataflow, const streams::SourceDefinition& source, int64_t until_ms,
+                  const DataflowFacts& running) const {
+    const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition);
+    if (alert == nullptr || alert->delay_us == 0 || !streams::is_append_only(*alert->plan)) return false;
+    const int64_t clock_us =
+        running.watermark == streams::kNoTime ? context_.now_us : std::min(running.watermark, context_.now_us);
+    return until_ms < clock_us / 1000 - alert->delay_us / 1000 - source.delay_us / 1000;
   }
 
   bool has_expired(const PlanNode& step, const streams::SourceDefinition& source, int64_t until_ms,

@@ -55,7 +55,9 @@ class ChangeWording {
     const std::string target = change_.target.empty() ? "its target" : change_.target;
     const std::string bound = change_.rows_max <= 0 ? "" : fmt::format("up to {} ", change_.rows_max);
     const std::string_view plural = change_.rows_max == 1 ? "" : "s";
-    if (change_.effect == ObjectChange::Effect::kMayNotify) return fmt::format("{} may send notifications", subject);
+    if (change_.effect == ObjectChange::Effect::kMayNotify)
+      return fmt::format("{} may send notifications{}", subject,
+                         change_.loses_records ? ", and discards the waiting firings whose records are lost" : "");
     if (change_.effect == ObjectChange::Effect::kOverwritesRows)
       return fmt::format("{} may delete or overwrite {}row{} of {}", subject, bound, plural, target);
     return fmt::format("{} may write {}record{} again that {} already has", subject, bound, plural, target);
