@@ -46,8 +46,20 @@ class AlertTablesTest(AlertTest):
         self.define(query.format(10, "1 second"))
         self.eventually(lambda: sorted(body["row"]["sensor"] for body in self.receiver.bodies()), ["a", "c"])
 
+    def test_paused_edit_of_an_alert_for_new_rows(self):
+        """Fails if the edit applies unasked, and so takes the rows of the pause for existing ones."""
+        query = "SELECT room, sensor FROM latest JOIN rooms USING (room) WHERE celsius > {}"
+        self.measure(35, "a")
+        self.define(query.format(30), "notify_existing = false")
+        self.await_states(a="missed")
+        self.node.sql("ALTER ALERT hot PAUSE")
+        self.assertIn("resume it first", self.define(query.format(20), "notify_existing = false")["warning"])
+        self.measure(35, "b")
+        self.node.sql("ALTER ALERT hot RESUME")
+        self.await_states(a="missed", b="sent")
+
     def test_a_table_change_does_not_wait_for_the_watermark(self):
-        """Fails if a message stays pending, and could be sent, until event time has reached the UPDATE that removes its row."""
+        """Fails if a message is created or stays pending until event time has reached the UPDATE that removes its row."""
         self.receiver.status = 503
         self.node.create_topic("readings")
         self.node.sql(
@@ -55,13 +67,15 @@ class AlertTablesTest(AlertTest):
             " WITH (topic = 'readings')"
         )
 
-        def report(room, age_seconds=0):
+        def report(room, sensor="a", age_seconds=0):
             at = datetime.fromtimestamp(time.time() - age_seconds, UTC).isoformat()
-            self.node.produce("readings", [{"value": {"room": room, "sensor": "a", "at": at}}])
+            self.node.produce("readings", [{"value": {"room": room, "sensor": sensor, "at": at}}])
             return self.states()
 
-        report("lab", 900)
         self.define("SELECT DISTINCT room, sensor FROM readings JOIN rooms USING (room) WHERE watched", "on_resolve = 'withdraw'")
+        self.node.sql("UPDATE rooms SET watched = false WHERE room = 'hall'")
+        report("hall", "b", 598)
+        report("lab", "a", 597)
         self.eventually(lambda: report("elsewhere"), [("a", "pending")])
         self.node.sql("UPDATE rooms SET watched = false WHERE room = 'lab'")
         self.eventually(lambda: report("elsewhere"), [("a", "withdrawn")])

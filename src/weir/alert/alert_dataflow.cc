@@ -226,12 +226,11 @@ void AlertDataflow::limit_epoch(size_t bytes) {
 void AlertDataflow::set_input_times(TimestampUs now) {
   const std::optional<TimestampUs> start = existing_.start(now);
   rows_.set_start(start);
-  const bool has_started = tick_ != streams::kNoTime && until_ >= start.value_or(streams::kNoTime);
-  const int64_t lead_us = has_started ? longest_delay_us(inputs_) : 0;
+  const int64_t lead_us = longest_delay_us(inputs_);
   for (size_t input = 0; definition_.policy.withdraws_on_resolve && input < inputs_.size(); ++input) {
     if (!loads_.contains(input)) continue;
     rows_.set_lead(input, lead_us);
-    if (!inputs_[input].checkpoint_topic.empty()) cut_rows_.set_lead(lead_us);
+    if (!inputs_[input].checkpoint_topic.empty() && until_ >= start.value_or(until_)) cut_rows_.set_lead(lead_us);
   }
 }
 

@@ -155,7 +155,8 @@ void TableLoads::on_first_tick() {
     put_metadata(metadata_, key, end);
     if (end <= *first) continue;
     remaining_.push_back({.input = table.input, .from = {}, .end = end});
-    append_time(remaining_.back().from, *first - kTickUs);  // see TickRows::set_start()
+    const int64_t lead_us = std::ranges::max_element(inputs_, {}, &streams::SourceDefinition::delay_us)->delay_us;
+    append_time(remaining_.back().from, *first - lead_us - kTickUs);  // see TickRows::set_lead() and set_start()
   }
 }
 

@@ -91,7 +91,9 @@ void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
           time, stamps.is_null(row) ? streams::kNoTime : stamps.get<TimestampUs>(row), now);
       if (start_ && !stamps.is_null(row) && stamps.get<TimestampUs>(row) < *start_)
         time = std::min(time, floor_tick(*start_) - 1);
-      time = std::max(has_lead ? streams::shifted_time(time, -lead_us->second) : time, done);
+      // A lead does not move a row to before the start.
+      if (has_lead) time = std::max(streams::shifted_time(time, -lead_us->second), std::min(time, start_.value_or(done)));
+      time = std::max(time, done);
       if (has_lead || !sources_[chunk.input].key.empty()) time = ordered_time(chunk, row, time);
       if (time < until && !is_deferred_[batch]) {
         due_.push_back({tick_of(time), batch, row});

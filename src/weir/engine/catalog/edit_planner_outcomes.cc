@@ -32,6 +32,12 @@ bool may_fire_earlier(const DataflowDefinition& old, const DataflowDefinition& n
          (after->delay_us < before->delay_us || after->cooldown_us < before->cooldown_us);
 }
 
+// Whether a rebuilt alert takes all the rows that its views have at its start for old ones.
+bool skips_view_rows(const DataflowDefinition& dataflow) {
+  const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition);
+  return alert != nullptr && !alert->notifies_existing && !dataflow.views.empty();
+}
+
 // Whether a rebuild of this sink or alert with loss must wait for ACCEPT. An incident alert that reads only sources has no
 // results to protect, and its new condition is wanted at once.
 bool protects_results(const DataflowDefinition& running, const DataflowDefinition& wanted, const sql::Object& object) {
@@ -171,6 +177,8 @@ void EditPlanner::rebuild(Subject& subject) {
   } else if (subject.running != nullptr && entry.is_output()) {
     const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
     subject.change.loss = loss_of(*old, entry);
+    if (subject.change.loss.empty() && old->pause && skips_view_rows(wanted))
+      subject.change.loss = "notify_existing = false would skip the rows that appear during its pause; resume it first";
     subject.change.loses_records = !subject.change.loss.empty();
     if (subject.change.loses_records && !subject.is_accepted &&
         protects_results(*subject.running, wanted, *next_.catalog.find(entry.name)))
