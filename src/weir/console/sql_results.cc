@@ -18,6 +18,8 @@ namespace {
 
 // A response up to this size is sent as a whole, which keeps the connection open.
 constexpr size_t kWholeResultBytesMax = 1 << 20;
+// Formatting a number or a time takes about as long as copying this much text.
+constexpr size_t kWorkBytesPerValue = 128;
 
 // Columns are listed apart from rows, because a query may repeat a name.
 std::string result_prefix(const engine::StatementResult& result) {
@@ -42,18 +44,21 @@ class ResultsBody final : public http::BodySource {
   ResultsBody(EngineAccess& engine, std::vector<engine::StatementResult> results, bool is_dry_run)
       : engine_(engine), results_(std::move(results)), is_dry_run_(is_dry_run) {
     text_.append("{\"results\":[");
-    for (const engine::StatementResult& result : results_)
-      longest_bytes_ = std::max(longest_bytes_, result.rows ? longest_row_bytes(*result.rows) : result.text.size());
+    for (const engine::StatementResult& result : results_) {
+      work_bytes_ += result.rows ? longest_row_bytes(*result.rows) : result.text.size();
+      if (result.rows && !result.rows->rows.empty())
+        work_bytes_ += result.rows->rows.size() * result.rows->rows.front().size() * kWorkBytesPerValue;
+    }
   }
 
   runtime::Task<std::string> next(runtime::StopToken gone) override {
     const auto format = [this] {
       if (fill(ResultText::kPieceBytes)) text_.append("\n");
     };
-    if (!is_over_ && text_.size() < ResultText::kPieceBytes) (void)co_await engine_.compute(longest_bytes_, format, gone);
+    if (!is_over_ && text_.size() < ResultText::kPieceBytes) (void)co_await engine_.compute(work_bytes_, format, gone);
     co_return text_.take();
   }
-  size_t longest_bytes() const { return longest_bytes_; }
+  size_t work_bytes() const { return work_bytes_; }
   // Formats until the text has at least `bytes`. Returns true when the response is complete.
   bool fill(size_t bytes) {
     while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
@@ -95,7 +100,7 @@ class ResultsBody final : public http::BodySource {
 
   EngineAccess& engine_;
   std::vector<engine::StatementResult> results_;
-  size_t longest_bytes_ = 0;  // of a row or a text
+  size_t work_bytes_ = 0;  // an estimate for EngineAccess::compute()
   bool is_dry_run_;
   ResultText text_;
   size_t result_ = 0;
@@ -113,7 +118,7 @@ Task<http::Response> results_response(EngineAccess* engine, std::vector<engine::
   const auto format = [&] {
     if (body->fill(kWholeResultBytesMax)) whole = body->take_all();
   };
-  (void)co_await engine->compute(body->longest_bytes(), format, std::move(gone));
+  (void)co_await engine->compute(body->work_bytes(), format, std::move(gone));
   if (!whole.empty()) co_return http::json_response(std::move(whole));
   co_return http::Response{.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
 }
