@@ -55,19 +55,47 @@ bool transfers_records(const Request& request) {
   return key == kProduce || key == kFetch || key == kShareFetch || key == kShareAcknowledge;
 }
 
-// The transfer of records is limited only by quotas, unless it is denied. A large request is charged by its size beforehand,
-// because only the work before its first wait can be measured.
+// The transfer of records is limited only by quotas. A request can avoid a denial by naming no existing partition, so a costly one
+// also requires a permission on some topic.
+bool is_authorized_transfer(const HandlerContext& context, const Request& request, Duration cost) {
+  constexpr Duration kUncheckedCostMax = 100us;
+  if (!transfers_records(request) || context.has_denial()) return false;
+  const bool writes = request.info.api_key == static_cast<int16_t>(protocol::ApiKey::kProduce);
+  return cost <= kUncheckedCostMax ||
+         context.may_on_any(writes ? security::Operation::kWrite : security::Operation::kRead, security::ResourceType::kTopic);
+}
+
+// Charges the work of a request up to its first wait, before the next request of the user can start. Later work cannot be
+// measured, so a large request counts at least by its size.
+class [[nodiscard]] ChargedStart {
+ public:
+  ChargedStart(Task<Result<Answer>>&& task, const HandlerContext& context, const Request& request, UserPace& pace)
+      : start_(timed_start(std::move(task), context.services().quotas, &cost_)), context_(context), request_(request), pace_(pace) {}
+
+  bool await_ready() const noexcept { return false; }
+  std::coroutine_handle<> await_suspend(std::coroutine_handle<> awaiting) {
+    constexpr size_t kLargeRequestBytes = 4096;
+    constexpr Duration kCostPerByte = 100ns;
+    const std::coroutine_handle<> next = start_.await_suspend(awaiting);
+    if (is_authorized_transfer(context_, request_, cost_)) return next;
+    if (!transfers_records(request_) && request_.bytes >= kLargeRequestBytes)
+      cost_ = std::max(cost_, static_cast<int64_t>(request_.bytes) * kCostPerByte);
+    pace_.charge(cost_, context_.now());
+    return next;
+  }
+  Result<Answer> await_resume() { return start_.await_resume(); }
+
+ private:
+  Duration cost_{0};
+  TimedStart<Result<Answer>> start_;
+  const HandlerContext& context_;
+  const Request& request_;
+  UserPace& pace_;
+};
+
 [[gnu::noinline]] Task<Result<Answer>> serve_at_pace(HandlerContext* context, const Request* request, std::shared_ptr<UserPace> pace) {
-  constexpr size_t kLargeRequestBytes = 4096;
-  constexpr Duration kCostPerByte = 100ns;
   if (pace->must_wait(context->now())) WEIR_CO_CHECK(co_await pace->wait(&context->executor(), request->info.stop));
-  const bool is_large = !transfers_records(*request) && request->bytes >= kLargeRequestBytes;
-  const Duration estimate = is_large ? static_cast<int64_t>(request->bytes) * kCostPerByte : 0ns;
-  pace->charge(estimate, context->now());
-  Duration cost{0};
-  Result<Answer> answer = co_await timed_start(request->handler->serve(*context, *request), context->services().quotas, &cost);
-  if (cost > estimate && (context->has_denial() || !transfers_records(*request))) pace->charge(cost - estimate, context->now());
-  co_return answer;
+  co_return co_await ChargedStart(request->handler->serve(*context, *request), *context, *request, *pace);
 }
 
 }  // namespace
