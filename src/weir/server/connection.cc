@@ -295,8 +295,8 @@ void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
   has_last_answer_ |= !answer || answer->close_connection;
   if (answer && answer->close_connection && session_.login != nullptr && !session_.login->failure().empty())
     refusals_.say(last_active_, fmt::format("closing {}: {}", peer().text(), session_.login->failure()));
-  if (!answer) say_closing(answer.error());
-  else if (answer->rest > 0ms) rests_until_ = std::max(rests_until_, last_active_ + answer->rest);
+  if (!answer && !closing_) say_closing(answer.error());
+  if (answer && answer->rest > 0ms) rests_until_ = std::max(rests_until_, last_active_ + answer->rest);
   outbox_.put(place, std::move(answer));
 }
 
