@@ -187,7 +187,7 @@ class SessionLimits(NodeTest):
             client.sock.setblocking(False)
             self.assertRaises(BlockingIOError, client.sock.recv, 1)
             client.close()
-        self.assertEqual(quick_search("ann"), 200)
+        self.eventually(lambda: quick_search("ann"), 200)  # a search that waits too long for its turn gets 503
         self.eventually(lambda: not any(is_running for is_running, _ in offload_threads(pid)))
 
     def test_a_rejected_pattern_does_not_flood_the_log(self):
