@@ -16,7 +16,9 @@ def total(column, options="", least=0):
 KEEPING = total("kept", "WITH (on_change = 'keep_history')", least=5)
 DEDUPLICATING = """CREATE SINK once AS SELECT DISTINCT ON (n) n FROM events ORDER BY n, _timestamp
     EMIT ON WINDOW CLOSE WITH (ttl = '1 day')"""
-ALERT = "CREATE OR REPLACE ALERT large {} AS SELECT n FROM events GROUP BY n HAVING n > 100 NOTIFY email(to => 'a@b.example'{})"
+ALERT = (
+    "CREATE OR REPLACE ALERT large {} AS SELECT n FROM events GROUP BY n HAVING sum(n) > 100 NOTIFY email(to => 'a@b.example'{})"
+)
 NEW_SYNTAX = (
     ALERT.format("WITH (on_resolve = 'withdraw')", ""),
     ALERT.format("", ", reply_to => 'c@b.example'"),
