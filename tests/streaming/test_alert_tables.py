@@ -1,5 +1,6 @@
 """The times of an alert that joins a table of rooms with an existing view, or with events whose watermark is far behind."""
 
+import signal
 import time
 from datetime import UTC, datetime
 
@@ -40,9 +41,10 @@ class AlertTablesTest(AlertTest):
         self.measure(35, "c", room="hall")
         self.node.sql("ALTER ALERT hot RESUME")
         self.await_states(a="sent", b="waiting", c="waiting")
-        self.define(query.format(10, "2 hours"))
         self.measure(0, "b")
-        self.node.restart()
+        self.await_states(a="sent", b="cancelled", c="waiting")
+        self.define(query.format(10, "2 hours"))
+        self.node.restart(signal.SIGTERM)  # after a crash, the view could have the removed row again for a moment
         self.define(query.format(10, "1 second"))
         self.eventually(lambda: sorted(body["row"]["sensor"] for body in self.receiver.bodies()), ["a", "c"])
 

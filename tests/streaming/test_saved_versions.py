@@ -439,7 +439,7 @@ class MemoryTest(EditTest):
         for sent in range(500, 7000, 500):
             self.send(*range(sent + 1, sent + 501))
             await_total(sent)
-        self.assertIn("paused for lack of memory", "".join(self.node.query("DESCRIBE sums")))
+        self.eventually(lambda: "paused for lack of memory" in "".join(self.node.query("DESCRIBE sums")))
         self.trim("1000")
         self.change("ALTER MATERIALIZED VIEW sums REVERT")
         await_total(7000)
