@@ -6,9 +6,9 @@ import time
 
 from support.node import NodeTest
 from support.secure_node import AUTHORIZER, OwnedNode
-from support.waiting import WAIT_SECONDS
+from support.waiting import WAIT_SECONDS, eventually
 
-METADATA = 3
+FETCH, METADATA = 1, 3
 NAMES = [bytes([letter]) * 25_000 for letter in b"abcdefghijklmnopqrst"]
 CONNECTIONS = 4
 
@@ -19,7 +19,36 @@ def metadata_request(correlation_id):
     return struct.pack("!i", len(body)) + body
 
 
+def fetch_request(topics, partitions):
+    topic = struct.pack("!h1si", 1, b"t", partitions) + struct.pack("!iqi", 0, 0, 1) * partitions
+    body = struct.pack("!hhihiiiibi", FETCH, 4, 0, -1, -1, 0, 0, 1, 0, topics) + topic * topics
+    return struct.pack("!i", len(body)) + body
+
+
+def is_answered(node, request):
+    with socket.create_connection(("localhost", node.port), WAIT_SECONDS) as connection:
+        connection.sendall(request)
+        return connection.recv(1) != b""
+
+
 class RequestPaceTest(NodeTest):
+    def test_elements_of_all_arrays_are_limited(self):
+        node = self.start_node(AUTHORIZER, node_class=OwnedNode)
+        self.assertTrue(is_answered(node, fetch_request(500, 99)))
+        too_large = fetch_request(520, 99)
+        self.assertFalse(is_answered(node, too_large))
+        eventually(lambda: "or increase weir.request.max.elements" in node.log)
+
+        node.command("config", "set", "broker", "", "weir.request.max.elements=52000")
+        eventually(lambda: is_answered(node, too_large))
+        self.assertFalse(is_answered(node, fetch_request(530, 99)))
+        node.command("topic", "create", "wide", "--partitions", "250")
+        eventually(lambda: is_answered(node, fetch_request(530, 99)))
+
+    def test_super_user_has_no_limit_on_elements(self):
+        node = self.start_node(AUTHORIZER, "super.users=User:ANONYMOUS", node_class=OwnedNode)
+        self.assertTrue(is_answered(node, fetch_request(1000, 99)))
+
     def test_connections_of_a_user_take_turns(self):
         """Fails if each connection has a share of its own, so that many of them can occupy the shard, or if a request is lost."""
         node = self.start_node(AUTHORIZER, node_class=OwnedNode)

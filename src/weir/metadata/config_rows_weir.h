@@ -95,6 +95,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "How many of a node's 600 PostgreSQL sessions one authenticated user may have."},
     {"weir.registry.listener", kString, "", any(), kRestart,
      kHonoured, "Additional address that serves the schema registry at its root, as host:port or https://host:port; empty disables the listener."},
+    {"weir.request.max.elements", kInt, "50000", at_least(10000), kClusterWide,
+     kHonoured, "With an authorizer, how many array elements a Kafka request may have in addition to four for each partition of the cluster. Users with the ClusterAction permission have no limit."},
     {"weir.shards", kInt, "-1", between(-1, 64), kRestart,
      kHonoured, "Threads over which the broker spreads socket I/O, TLS, batch validation and log writes. -1 means one per CPU that the process may use, at most 8; 0 is invalid."},
     {"weir.shards.threshold.percent", kInt, "75", between(0, 100), kRestart,

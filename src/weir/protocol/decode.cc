@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/reader.h"
+#include "weir/protocol/bounded_decode.h"
 
 namespace weir::protocol {
 namespace {
@@ -17,8 +18,8 @@ constexpr size_t kElementBytesMax = size_t{256} << 20;
 
 class Decoder {
  public:
-  Decoder(ByteView body, const SharedBytes* owner, int16_t version, bool flexible)
-      : in_(body), owner_(owner), version_(version), flexible_(flexible) {}
+  Decoder(ByteView body, const SharedBytes* owner, int16_t version, bool flexible, size_t elements_max)
+      : in_(body), owner_(owner), version_(version), flexible_(flexible), elements_max_(elements_max) {}
 
   bool read_struct(const Struct& type, std::byte* into) {
     for (const Field& field : type.fields) {
@@ -30,6 +31,7 @@ class Decoder {
   }
 
   size_t position() const { return in_.position(); }
+  bool has_too_many_elements() const { return elements_ > elements_max_; }
   std::string failure(const Message& message) const {
     return fmt::format("{} v{}: {}: {}, at byte {}", message.name, version_, path_.empty() ? "body" : path_, why_, failed_at_);
   }
@@ -133,6 +135,8 @@ class Decoder {
     if (count > kListLengthMax || count > in_.remaining() / element_min) {
       return broken(at, fmt::format("an array of {} elements does not fit in the remaining {} bytes", count, in_.remaining()));
     }
+    elements_ += count;
+    if (has_too_many_elements()) return broken(at, fmt::format("the arrays have more than {} elements", elements_max_));
     const uint32_t stride = field.sequence->stride;
     element_bytes_ += count * stride;
     if (element_bytes_ > kElementBytesMax) return broken(at, fmt::format("the arrays need more than {} bytes of memory", kElementBytesMax));
@@ -226,6 +230,8 @@ class Decoder {
   const SharedBytes* owner_;
   int16_t version_;
   bool flexible_;
+  size_t elements_max_;
+  size_t elements_ = 0;
   size_t element_bytes_ = 0;  // of all lists, in memory
   size_t failed_at_ = 0;
   std::string why_;
@@ -235,13 +241,18 @@ class Decoder {
 }  // namespace
 
 Result<size_t> decode_into(const Message& message, int16_t version, ByteView body, const SharedBytes* owner, void* instance) {
+  return decode_bounded(message, version, body, owner, instance, SIZE_MAX);
+}
+
+Result<size_t> decode_bounded(const Message& message, int16_t version, ByteView body, const SharedBytes* owner, void* instance,
+                              size_t elements_max) {
   if (!message.versions.has(version)) {
     return fail(ErrorCode::kUnsupportedVersion, fmt::format("{} supports versions {}-{}, not {}", message.name, message.versions.first,
                                                             message.versions.last, version));
   }
-  Decoder decoder(body, owner, version, message.flexible(version));
+  Decoder decoder(body, owner, version, message.flexible(version), elements_max);
   if (!decoder.read_struct(*message.root, static_cast<std::byte*>(instance))) {
-    return fail(ErrorCode::kMalformedFrame, decoder.failure(message));
+    return fail(decoder.has_too_many_elements() ? ErrorCode::kOutputTooLarge : ErrorCode::kMalformedFrame, decoder.failure(message));
   }
   return decoder.position();
 }

@@ -2,15 +2,19 @@
 
 #include <utility>
 
+#include "weir/protocol/bounded_decode.h"
+#include "weir/server/quota/request_elements.h"
+
 namespace weir::server {
 namespace {
 
-// Returns null if the body is malformed.
+// Returns null if the body is malformed, or so large that the control shard must apply the limit of its user.
 template <typename Message>
 std::shared_ptr<Decoded<Message>> decode_request_body(const SharedBytes& frame, protocol::RequestHead head) {
   auto decoded = std::make_shared<Decoded<Message>>();
   const ByteView body = frame.view().subspan(head.body_at);
-  if (!protocol::decode_into(Message::kMessage, head.api_version, body, &frame, &decoded->message)) return nullptr;
+  if (!protocol::decode_bounded(Message::kMessage, head.api_version, body, &frame, &decoded->message, kElementsAlwaysAllowed))
+    return nullptr;
   decoded->head = std::move(head);
   return decoded;
 }
