@@ -10,10 +10,12 @@
 
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "weir/base/error.h"
 #include "weir/connect/access.h"
 #include "weir/http/outbound_proxy.h"
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task.h"
 #include "weir/tls/settings.h"
@@ -42,6 +44,9 @@ class Context {
   // tls::Dialer or a tls::Network on top of this environment.
   runtime::Environment& env() { return env_; }
   SourceOverride* source_override() const { return access_.source_override; }
+  // Those of the cluster, without their effects. They can change at any suspension. Empty in a process without a broker.
+  const Recoveries& recoveries() const { return recoveries_; }
+  void set_recoveries(Recoveries recoveries) { recoveries_ = std::move(recoveries); }
 
   // Returns the value of ${file:PATH:KEY}, ${file:PATH} or ${env:NAME}, and any other text unchanged. Call it for each connection
   // attempt, so that a rotated secret takes effect. Errors: kUnavailable if the file, the key or the variable is missing.
@@ -75,6 +80,7 @@ class Context {
   std::unique_ptr<http::OutboundDialer> dialer_;
   std::unique_ptr<runtime::Network> network_;
   runtime::Environment env_;
+  Recoveries recoveries_;
 };
 
 }  // namespace weir::connect

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "weir/base/field_text.h"
 #include "weir/base/ids.h"
 #include "weir/base/uuid.h"
 #include "weir/sql/planner_rules.h"
@@ -12,6 +13,9 @@ namespace weir::engine {
 
 // Of release 0.3.0, which shares objects but does not announce its planner version.
 inline constexpr int kUnannouncedPlannerVersion = 5;
+
+// Why no job or source connector may run.
+enum class SqlHold : uint8_t { kNone, kOption, kStandby, kSnapshot };
 
 struct ClusterMembership {
   BrokerId node;
@@ -23,6 +27,9 @@ struct ClusterMembership {
   Uuid export_topic = {};                      // the ID of TopicNames::exports(); zero if that topic does not exist
   int planner_version = sql::kPlannerVersion;  // the latest that every node which can share objects supports
   std::set<std::string> mirrored_topics = {};  // those that are not promoted yet
+  SqlHold hold = SqlHold::kNone;
+  bool wants_state_in_topics = false;  // weir.sql.state
+  TextMap recovery_entries = {};       // for parse_recoveries(), without the effects
   friend bool operator==(const ClusterMembership&, const ClusterMembership&) = default;
 };
 

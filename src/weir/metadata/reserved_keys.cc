@@ -4,6 +4,7 @@
 #include "weir/metadata/revoked_logins.h"
 #include "weir/protocol/weir/balance_state.h"
 #include "weir/protocol/weir/mirror_state.h"
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/protocol/weir/tier_state.h"
 
 namespace weir::metadata {
@@ -27,6 +28,8 @@ constexpr ReservedKey kReservedKeys[] = {
     {kDeletedTopicPrefix,
      {.needs_cluster_action = true, .survives_replace = true, .is_hidden_cluster_wide = true, .shows_value = true}},
     {kTierStatePrefix, {.survives_replace = true, .shows_value = true}},
+    {kRecoveryStatePrefix,
+     {.is_known = true, .survives_replace = true, .is_hidden_cluster_wide = true, .is_saved_to_tier = true}},
     {kMirrorStatePrefix,
      {.is_known = true,
       .needs_mirror_command = true,

@@ -6,6 +6,7 @@
 
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/raft/quorum.h"
 
 namespace weir::metadata {
@@ -30,7 +31,7 @@ constexpr SupportedFeature kRegistered[] = {
     {"streams.version", 0, 1},
     {kTransactionFeature, 0, 2},
     {kQuickSessions, 0, 1},
-    {kMirrorFeature, 0, 1},
+    {kMirrorFeature, 0, kRecoveryLevel},
     {kSqlPlannerFeature, 0, kSqlPlannerLevel},
     {kSharedSqlFeature, 0, 1},
 };

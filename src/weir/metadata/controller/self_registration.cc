@@ -7,6 +7,7 @@
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 
 namespace weir::metadata {
 
@@ -23,7 +24,7 @@ protocol::ControllerRegistrationRequest SelfRegistration::request() const {
   };
   for (const SupportedFeature& feature : supported_features()) add(feature.name, feature.min, feature.max);
   add(kQuickSessions, 0, 1);  // identifies this controller to other nodes as a Weir controller
-  add(kMirrorFeature, 0, 1);
+  add(kMirrorFeature, 0, kRecoveryLevel);
   return request;
 }
 

@@ -5,11 +5,30 @@
 #include "weir/engine/topic_names.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/metadata/topic_config.h"
 
 namespace weir::node {
 
 static_assert(metadata::kSqlPlannerLevel == sql::kPlannerVersion);
+
+namespace {
+
+// A standby stays held until its last topic is writable, and so until the records of its promotion exist.
+engine::SqlHold sql_hold_of(const metadata::ConfigContext& config, const TextMap& recovery_entries) {
+  for (const MirrorDefinition& mirror : metadata::all_mirrors(config.image)) {
+    const auto is_read_only = [](const auto& topic) { return topic.second.is_read_only(); };
+    if (mirror.copies_sql &&
+        (!mirror.is_promoted || std::ranges::any_of(metadata::topics_of_mirror(config.image, mirror.id), is_read_only)))
+      return engine::SqlHold::kStandby;
+  }
+  const Recoveries recoveries = parse_recoveries(recovery_entries);
+  const Recovery* const open = open_recovery(recoveries);
+  if (open != nullptr && open->kind == RecoveryKind::kSnapshot) return engine::SqlHold::kSnapshot;
+  return metadata::effective_broker_number(config, "weir.sql.hold") != 0 ? engine::SqlHold::kOption : engine::SqlHold::kNone;
+}
+
+}  // namespace
 
 void RegisteredNodes::start(engine::ClusterMembership self, const metadata::StaticConfig& config, Callback<> on_catalog) {
   membership_ = std::move(self);
@@ -36,6 +55,11 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   next.is_draining = metadata::effective_broker_number({*image, *config_, next.node}, "weir.sql.drain") != 0;
   if (const metadata::Topic* const topic = image->topic(engine::TopicNames("").exports())) next.export_topic = topic->id;
   next.mirrored_topics = metadata::mirrored_topic_names(*image);
+  const metadata::ConfigContext config{*image, *config_, next.node};
+  next.recovery_entries = metadata::find_recovery_entries(*image);
+  std::erase_if(next.recovery_entries, [](const auto& entry) { return is_recovery_effects_key(entry.first); });
+  next.hold = sql_hold_of(config, next.recovery_entries);
+  next.wants_state_in_topics = metadata::effective_broker_value(config, "weir.sql.state") == "topics";
   if (next != membership_) changed_.set();
   membership_ = std::move(next);
   if (has_catalog || !membership_.export_topic.is_zero()) on_catalog_();

@@ -25,6 +25,7 @@ struct MirrorDefinition {
   std::string groups;          // likewise; empty: all
   SourceConfig source_config;  // Kafka's client options; secrets are references
   bool copies_acls = false;
+  bool copies_sql = false;     // the SQL catalog and the state of jobs; this cluster runs none until the promotion
   std::string registry;        // the URL of a schema registry; if set, _schemas is not mirrored
   int64_t throttle_bytes = 0;  // per second and broker; 0: unlimited
 

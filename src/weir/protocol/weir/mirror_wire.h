@@ -47,6 +47,7 @@ void visit_fields(auto& field, MirrorDefinition& mirror) {
   field("groups", mirror.groups);
   field("config", mirror.source_config);
   field("acls", mirror.copies_acls);
+  field("sql", mirror.copies_sql);
   field("registry", mirror.registry);
   field("throttle", mirror.throttle_bytes);
   field("created", mirror.created_at);

@@ -11,6 +11,7 @@
 #include "weir/base/topic_name.h"
 #include "weir/metadata/describe_configs.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/protocol/describe_configs.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/mirror_requests.h"
@@ -98,6 +99,16 @@ void add_mirror_topic_state(const metadata::MetadataImage& image, const std::vec
   answer.configs.back().config_source = static_cast<int8_t>(metadata::ConfigSource::kDefault);
 }
 
+void add_recovery_state(const metadata::MetadataImage& image, const std::vector<std::string>& keys, ResourceAnswer& answer) {
+  if (std::ranges::count(keys, kRecoveryStateKey) == 0) return;
+  for (auto& [key, value] : metadata::find_recovery_entries(image)) {
+    auto& row = answer.configs.emplace_back();
+    row.name = key;
+    row.value = std::move(value);
+    row.config_source = static_cast<int8_t>(metadata::ConfigSource::kDynamicDefaultBroker);
+  }
+}
+
 }  // namespace
 
 Task<DescribeConfigsResponse> describe_configs(HandlerContext& context, const DescribeConfigsRequest& request) {
@@ -125,6 +136,8 @@ Task<DescribeConfigsResponse> describe_configs(HandlerContext& context, const De
     }
     if (resource.resource_type == static_cast<int8_t>(ConfigResourceType::kTopic) && resource.configuration_keys)
       add_mirror_topic_state(context.image(), *resource.configuration_keys, answer);
+    if (resource.resource_type == static_cast<int8_t>(ConfigResourceType::kBroker) && resource.configuration_keys && request.resources.size() == 1)
+      add_recovery_state(context.image(), *resource.configuration_keys, answer);
     for (const metadata::DescribedConfig& option : *options) {
       const auto& keys = resource.configuration_keys;
       if (keys && !keys->empty() && std::ranges::find(*keys, option.name) == keys->end()) continue;

@@ -18,10 +18,12 @@
 // set_resume_requests(). For kOutputTooLarge, see JobStatus::over_limit.
 #pragma once
 
+#include <map>
 #include <memory>
 
 #include "weir/chain/log_topic.h"
 #include "weir/client/cluster.h"
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/runtime/event.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/input_progress.h"
@@ -115,6 +117,10 @@ class Job {
   // Call it before run(), which then continues across the gaps of all topics if a dataflow has not applied its request yet. The
   // readers of those topics report a RowIssue.
   void set_resume_requests(ResumeRequests requests);
+  // Call it before run(), for each recovery that the job's stored state predates, oldest first. Does nothing if the job has
+  // followed it before. Otherwise no position stays beyond a fork, and the readers of lost records report a RowIssue. Returns the
+  // effects by dataflow, or nullopt. Store them before run(), whose first epoch has the change.
+  std::optional<std::map<std::string, std::vector<RecoveryEffect>>> follow_recovery(const Recovery& recovery);
   // Reads until `stop`, then makes everything durable. Transient errors of a topic are retried and reported in status(). An epoch
   // that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);
