@@ -95,6 +95,7 @@ void print_tier_restore_json(const TierRestorePlan& plan, bool is_restored) {
   codec::JsonWriter json;
   json.begin_object().field("cluster", plan.identity.cluster_id).field("node", plan.identity.node_id);
   json.field("restored", is_restored).field("read_only", plan.is_read_only).field("saved_ms", plan.saved.written_at);
+  if (is_restored) json.field("recovery", plan.recovery.id.text());
   json.field("generation", tier::generation_of(plan.image.offset)).key("partitions").begin_array();
   for (const tier::StoredPartition& one : plan.partitions) {
     json.begin_object().field("topic", one.topic).field("partition", one.index).field("start", one.start).field("end", one.end);
@@ -120,7 +121,7 @@ void print_tier_restore(const TierRestorePlan& plan, TimestampMs now) {
   }
   fmt::print(
       "\nnot restored\n  later records and changes; a transaction can be incomplete, because partitions end at different times\n"
-      "  transactional IDs, share groups, delegation tokens, certificates and the audit log\n");
+      "  transactional IDs, delegation tokens, certificates and the audit log\n");
   if (!plan.empty_topics.empty())
     fmt::print("  the records of topics that were not tiered: {}\n", fmt::join(plan.empty_topics, ", "));
   if (plan.sql.objects > 0) fmt::print("  the state of SQL objects; views are computed again from the restored records\n");
@@ -164,7 +165,8 @@ Task<Result<int>> run_tier_restore(tier::ClusterStore& store, const node::NodeOp
   } else {
     fmt::print(
         "\nrestored{}; next steps\n  start node {} on this directory, with weir.tier.url={} and the original security options\n"
-        "  join new nodes, then run weir cluster balance to restore the replication factor\n",
+        "  join new nodes, then run weir cluster balance to restore the replication factor\n"
+        "  run weir recovery status to see what may be lost or repeated\n",
         plan.is_read_only ? " read-only" : "", plan.identity.node_id, args.tier.url);
   }
   co_return command::kDone;

@@ -9,8 +9,10 @@
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/mirror_partition.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/metadata/recovery.h"
 #include "weir/raft/quorum_state.h"
+#include "weir/registry/failover.h"
 #include "weir/tier/cluster/generation.h"
 
 namespace weir::node {
@@ -39,7 +41,7 @@ void warn_of_stored_partitions(TierRestorePlan& plan, TimestampMs now) {
       continue;
     }
     for (const auto& [key, problem] : one.damage) warn(fmt::format("{} ({})", problem, key));
-    if (!one.is_readable) warn("unavailable until you restore its manifest or delete its objects");
+    if (!one.is_readable) warn("unavailable until you run weir tier repair");
     const int64_t retention_ms = metadata::effective_topic_number({plan.image, no_options, plan.identity.node_id},
                                                                   plan.image.topic_config(one.topic), "retention.ms");
     if (one.segments > 0 && retention_ms >= 0 && one.largest_timestamp < now - retention_ms)
@@ -76,6 +78,81 @@ void warn_of_omitted_state(TierRestorePlan& plan) {
   for (const std::string& alert : plan.sql.webhook_alerts)
     warnings.push_back(
         fmt::format("alert \"{}\" lacks the arguments of its webhooks, which can be secret; create it again", alert));
+}
+
+// The original may have given IDs to schemas that it has not saved, and clients may have cached them.
+void reserve_restored_schema_ids(TierRestorePlan& plan) {
+  plan.schemas = plan.saved.schemas.content;
+  const metadata::Topic* const topic = plan.image.topic(kSchemasTopic);
+  if (topic == nullptr || !metadata::check_not_mirrored(plan.image, topic->id)) return;  // a promotion reserves them
+  registry::Subjects subjects;
+  for (const tier::SavedRecord& one : plan.schemas) (void)subjects.apply({one.key, one.value});  // as the registry skips it
+  registry::SchemasRecord reserved =
+      registry::reserved_ids_record(registry::last_reserved_id(subjects, tier::generation_of(plan.saved.metadata_offset)));
+  plan.schemas.push_back({std::move(reserved.key), std::move(reserved.value)});
+}
+
+using RestoredPartitionKey = std::pair<Uuid, PartitionIndex>;
+struct RestoredEnd {
+  Offset offset{0};
+  bool is_known = true;
+  Offset original = kNoOffset;  // the highest committed offset beyond it
+};
+using RestoredEnds = std::map<RestoredPartitionKey, RestoredEnd>;
+
+tier::SavedGroups lower_restored_offsets(TierRestorePlan& plan, const tier::SavedGroups& groups, RestoredEnds& ends) {
+  tier::SavedGroups restored;
+  for (const auto& [group, offsets] : groups) {
+    std::vector<std::string> lowered;
+    for (tier::SavedOffset one : offsets) {
+      const metadata::Topic* const saved = plan.saved_image.topic(one.topic_id);
+      const metadata::Topic* const topic = saved != nullptr ? plan.image.topic(saved->name) : nullptr;
+      if (topic == nullptr) continue;
+      one.topic_id = topic->id;
+      if (RestoredEnd& end = ends[{topic->id, one.partition}]; end.is_known && one.offset > end.offset) {
+        lowered.push_back(fmt::format("{}-{} from {} to {}", topic->name, one.partition, one.offset, end.offset));
+        end.original = std::max(end.original, one.offset);
+        one.offset = end.offset;
+        one.metadata.clear();
+      }
+      restored[group].push_back(std::move(one));
+    }
+    if (!lowered.empty())
+      plan.warnings.push_back(
+          fmt::format("group \"{}\" had read lost records, and is reset: {}", group, fmt::join(lowered, ", ")));
+  }
+  return restored;
+}
+
+// A partition whose end is not known forks at 0, so that its readers repeat records instead of skipping new ones.
+void add_restored_forks(TierRestorePlan& plan, RestoredEnds& ends) {
+  for (const auto& [name, topic] : plan.image.topics_by_name) {
+    const Uuid original_id = plan.saved_image.topic(name)->id;
+    const bool is_emptied = original_id != topic->id;
+    const bool is_copied_again = !is_emptied && !tier::has_tiering_enabled(plan.image, name);
+    if (!topic_rules(name).can_be_tiered || is_copied_again) continue;
+    TopicFork fork{.name = name, .id = topic->id, .original_id = original_id, .is_emptied = is_emptied};
+    for (const auto& [index, partition] : topic->partitions) {
+      const RestoredEnd& end = ends[{topic->id, index}];
+      fork.partitions.push_back({.offset = end.offset, .original_end = end.original});
+    }
+    plan.recovery.topics.push_back(std::move(fork));
+  }
+}
+
+void store_restored_recoveries(TierRestorePlan& plan) {
+  const metadata::ConfigResource cluster{metadata::ConfigResourceType::kBroker, ""};
+  const TextMap saved = metadata::find_recovery_entries(plan.image);
+  Recoveries all = parse_recoveries(saved);
+  for (Recovery& earlier : all) earlier = inherited(std::move(earlier));
+  plan.recovery.number = next_recovery_number(all);
+  all.push_back(plan.recovery);
+  metadata::ConfigMap entries = plan.image.config(cluster);
+  for (const auto& [key, value] : saved) entries.erase(key);
+  for (const Recovery& one : all) {
+    for (const auto& [key, value] : recovery_entries(one)) entries.set(key, value);
+  }
+  plan.image.configs.set(cluster, entries);
 }
 
 }  // namespace
@@ -124,36 +201,27 @@ Result<void> plan_restored_node(TierRestorePlan& plan, runtime::Environment& env
   plan.image.offset = tier::start_of_generation(tier::generation_of(plan.saved.metadata_offset) + 1, plan.is_read_only);
   plan.image.epoch = LeaderEpoch(plan.saved.metadata_epoch.value() + kRestoreEpochGap);
   WEIR_TRY(plan.sql, sql_to_restore(plan.saved.sql.content));
+  reserve_restored_schema_ids(plan);
+  plan.recovery = {.id = env.random.uuid(),
+                   .kind = RecoveryKind::kBucket,
+                   .began_at = env.clock.wall_ms(),
+                   .is_open = plan.is_read_only,
+                   .is_drill = plan.is_read_only};
   return {};
 }
 
 void plan_restored_offsets(TierRestorePlan& plan, TimestampMs now) {
   warn_of_stored_partitions(plan, now);
   warn_of_omitted_state(plan);
-  std::map<std::pair<Uuid, PartitionIndex>, Offset> ends;
-  for (const tier::StoredPartition& one : plan.partitions)
-    ends[{one.topic_id, one.index}] = one.is_readable ? one.end : Offset(INT64_MAX);
-  if (plan.image.topic(kOffsetsTopic) == nullptr) return;
-  for (const auto& [group, offsets] : plan.saved.groups.content) {
-    std::vector<std::string> lowered;
-    for (tier::SavedOffset one : offsets) {
-      const metadata::Topic* const saved = plan.saved_image.topic(one.topic_id);
-      const metadata::Topic* const topic = saved != nullptr ? plan.image.topic(saved->name) : nullptr;
-      if (topic == nullptr) continue;
-      one.topic_id = topic->id;
-      const auto found = ends.find({topic->id, one.partition});
-      const Offset end = found != ends.end() ? found->second : Offset(0);
-      if (one.offset > end) {
-        lowered.push_back(fmt::format("{}-{} from {} to {}", topic->name, one.partition, one.offset, end));
-        one.offset = end;
-        one.metadata.clear();
-      }
-      plan.groups[group].push_back(std::move(one));
-    }
-    if (!lowered.empty())
-      plan.warnings.push_back(
-          fmt::format("group \"{}\" had read lost records, and is reset: {}", group, fmt::join(lowered, ", ")));
+  RestoredEnds ends;
+  for (const tier::StoredPartition& one : plan.partitions) ends[{one.topic_id, one.index}] = {one.end, one.is_readable};
+  if (plan.image.topic(kOffsetsTopic) != nullptr) {
+    plan.groups.committed = lower_restored_offsets(plan, plan.saved.groups.content.committed, ends);
+    if (plan.image.topic(kShareStateTopic) != nullptr)
+      plan.groups.share = lower_restored_offsets(plan, plan.saved.groups.content.share, ends);
   }
+  add_restored_forks(plan, ends);
+  store_restored_recoveries(plan);
 }
 
 }  // namespace weir::node

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "weir/node/tier/saved_sql.h"
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/storage/meta_properties.h"
 #include "weir/tier/cluster/survey.h"
 
@@ -21,8 +22,10 @@ struct TierRestorePlan {
   metadata::MetadataImage image;
   RestoredSql sql;
   std::vector<std::string> empty_topics;
-  // Set by plan_restored_offsets().
-  tier::SavedGroups groups;
+  std::vector<tier::SavedRecord> schemas;
+  Recovery recovery;
+  // Set by plan_restored_offsets(), which also completes `recovery` and adds it to `image`.
+  tier::GroupOffsets groups;
   std::vector<std::string> warnings;
 };
 

@@ -8,8 +8,11 @@
 #include "weir/codec/compression.h"
 #include "weir/coordinator/offsets_log.h"
 #include "weir/coordinator/partition_of.h"
+#include "weir/coordinator/share/membership.h"
+#include "weir/coordinator/share/share_state_partition.h"
 #include "weir/metadata/records.h"
 #include "weir/node/join/enrollment.h"
+#include "weir/protocol/internal/share_snapshot.h"
 #include "weir/raft/snapshot.h"
 #include "weir/registry/records.h"
 #include "weir/storage/partition_metadata.h"
@@ -33,6 +36,21 @@ Task<Result<std::set<std::string>>> data_entries(runtime::Disk& disk, std::strin
     if (entry.name != storage::kLockFile && entry.name != "lost+found") names.insert(entry.name);
   }
   co_return names;
+}
+
+// The records of a group without members, whose partitions have a state.
+Result<void> add_restored_share_group(const metadata::MetadataImage& image, const std::string& name,
+                                      const std::vector<tier::SavedOffset>& offsets, std::vector<tier::SavedRecord>& log) {
+  coordinator::share::GroupState group;
+  group.id = name;
+  group.epoch = 0;
+  coordinator::modern::Partitions partitions;
+  for (const tier::SavedOffset& one : offsets) partitions.push_back({one.topic_id, one.partition});
+  WEIR_TRY(const coordinator::modern::Rows rows,
+           coordinator::modern::write(coordinator::share::initialization_records(group, partitions, {}, image)));
+  for (const coordinator::modern::Row& row : rows)
+    log.push_back({std::string(as_text(row.key)), std::string(as_text(row.value.value_or(SharedBytes())))});
+  return {};
 }
 
 }  // namespace
@@ -90,13 +108,39 @@ Task<Result<void>> RestoredDirectory::write_log(const metadata::Topic& topic, Pa
 Task<Result<void>> RestoredDirectory::write_offsets(const TierRestorePlan& plan) {
   const metadata::Topic* const topic = plan.image.topic(kOffsetsTopic);
   std::map<PartitionIndex, std::vector<tier::SavedRecord>> logs;
-  for (const auto& [group, offsets] : plan.groups) {
+  for (const auto& [group, offsets] : plan.groups.committed) {
     for (const tier::SavedOffset& one : offsets) {
       const coordinator::CommittedOffset committed{
           .offset = one.offset, .metadata = one.metadata, .commit_time = env_.clock.wall_ms(), .topic_id = one.topic_id};
       WEIR_CO_TRY(const SharedBytes key, coordinator::offset_key(group, {plan.image.topic(one.topic_id)->name, one.partition}));
       WEIR_CO_TRY(const SharedBytes value, coordinator::offset_value(committed));
       logs[coordinator::partition_of(group, topic->partition_count())].push_back(
+          {std::string(as_text(key)), std::string(as_text(value))});
+    }
+  }
+  for (const auto& [group, offsets] : plan.groups.share) {
+    const PartitionIndex index = coordinator::partition_of(group, topic->partition_count());
+    WEIR_CO_CHECK(add_restored_share_group(plan.image, group, offsets, logs[index]));
+  }
+  for (const auto& log : logs) WEIR_CO_CHECK(co_await write_log(*topic, log.first, log.second));
+  co_return Result<void>();
+}
+
+Task<Result<void>> RestoredDirectory::write_share_states(const TierRestorePlan& plan) {
+  const metadata::Topic* const topic = plan.image.topic(kShareStateTopic);
+  std::map<PartitionIndex, std::vector<tier::SavedRecord>> logs;
+  protocol::ShareSnapshotValue state;
+  state.leader_epoch = kNoLeaderEpoch;
+  state.delivery_complete_count = 0;
+  state.create_timestamp = state.write_timestamp = env_.clock.wall_ms();
+  for (const auto& [group, offsets] : plan.groups.share) {
+    for (const tier::SavedOffset& one : offsets) {
+      state.start_offset = one.offset;
+      const protocol::ShareSnapshotKey name{.group_id = group, .topic_id = one.topic_id, .partition = one.partition};
+      WEIR_CO_TRY(const SharedBytes key, protocol::encode_key(name));
+      WEIR_CO_TRY(const SharedBytes value, protocol::encode_value(state, 0));
+      const std::string id = coordinator::share::ShareKey{group, one.topic_id, one.partition}.text();
+      logs[coordinator::partition_of(id, topic->partition_count())].push_back(
           {std::string(as_text(key)), std::string(as_text(value))});
     }
   }
@@ -119,8 +163,9 @@ Task<Result<void>> RestoredDirectory::write_metadata(const TierRestorePlan& plan
 Task<Result<void>> RestoredDirectory::write(const TierRestorePlan& plan) {
   WEIR_CO_CHECK(co_await write_metadata(plan));
   WEIR_CO_CHECK(co_await write_offsets(plan));
+  WEIR_CO_CHECK(co_await write_share_states(plan));
   if (const metadata::Topic* const schemas = plan.image.topic(registry::kSchemasTopic))
-    WEIR_CO_CHECK(co_await write_log(*schemas, PartitionIndex(0), plan.saved.schemas.content));
+    WEIR_CO_CHECK(co_await write_log(*schemas, PartitionIndex(0), plan.schemas));
   if (!plan.sql.text.empty())
     WEIR_CO_CHECK(co_await runtime::write_file_atomically(env_.disk, options_.engine.dir + "/objects", to_bytes(plan.sql.text)));
   WEIR_CO_CHECK(co_await env_.disk.create_directories(options_.state_dir));

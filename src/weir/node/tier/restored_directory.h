@@ -24,6 +24,7 @@ class RestoredDirectory {
   runtime::Task<Result<void>> write_log(const metadata::Topic& topic, PartitionIndex index,
                                         const std::vector<tier::SavedRecord>& records);
   runtime::Task<Result<void>> write_offsets(const TierRestorePlan& plan);
+  runtime::Task<Result<void>> write_share_states(const TierRestorePlan& plan);
   runtime::Task<Result<void>> write_metadata(const TierRestorePlan& plan);
   std::string path_of(std::string_view name) const { return dir_ + "/" + std::string(name); }
 

@@ -1,5 +1,6 @@
 #include "weir/node/tier/saved_parts.h"
 
+#include "weir/admin/group_requests.h"
 #include "weir/base/internal_topics.h"
 #include "weir/chain/topic_log.h"
 #include "weir/client/admin_groups.h"
@@ -59,24 +60,25 @@ Task<Result<std::string>> read_last_frame(chain::TopicLog& log, client::Patience
 
 }  // namespace
 
-Task<Result<tier::SavedGroups>> SavedPartReader::groups(client::Patience patience) {
+Task<Result<tier::GroupOffsets>> SavedPartReader::groups(client::Patience patience) {
   const metadata::ImageRef image = metadata_.image();
   const metadata::Topic* const offsets_topic = image->topic(kOffsetsTopic);
-  tier::SavedGroups saved;
+  tier::GroupOffsets saved;
   if (offsets_topic == nullptr) co_return saved;
-  client::GroupAdmin admin(cluster_);
-  WEIR_CO_TRY(const std::vector<client::ListedGroup> listed, co_await admin.list(patience));
+  client::GroupAdmin group_admin(cluster_);
+  WEIR_CO_TRY(const std::vector<client::ListedGroup> listed, co_await group_admin.list(patience));
   if (!has_stable_leaders(*offsets_topic, *metadata_.image()))
     co_return fail(ErrorCode::kCoordinatorNotAvailable, "a group coordinator is unavailable or has moved");
   for (const client::ListedGroup& group : listed) {
-    if (group.type == "share") continue;
-    const Result<client::CommittedOffsets> offsets = co_await admin.offsets(group.name, patience);
+    const bool is_share = group.type == "share";
+    const Result<admin::GroupOffsets> offsets = co_await admin::read_group_offsets(&cluster_, group.name, is_share, patience);
+    if (!offsets && is_share && offsets.error().code() == ErrorCode::kUnsupportedVersion) continue;  // they are disabled
     if (!offsets && offsets.error().code() == ErrorCode::kGroupIdNotFound) continue;
     if (!offsets) co_return fail(offsets.error());
-    for (const auto& [key, committed] : *offsets) {
+    for (const auto& [key, committed] : offsets->committed) {
       const metadata::Topic* const topic = image->topic(key.topic);
       if (topic != nullptr && committed.offset >= Offset(0))
-        saved[group.name].push_back({topic->id, key.index, committed.offset, committed.metadata});
+        (is_share ? saved.share : saved.committed)[group.name].push_back({topic->id, key.index, committed.offset, committed.metadata});
     }
     co_await runtime::yield(cluster_.environment().executor);  // a local coordinator responds without suspending
   }

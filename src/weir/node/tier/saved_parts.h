@@ -13,7 +13,7 @@ class SavedPartReader {
  public:
   SavedPartReader(client::Cluster& cluster, metadata::MetadataService& metadata) : cluster_(cluster), metadata_(metadata) {}
 
-  runtime::Task<Result<tier::SavedGroups>> groups(client::Patience patience);
+  runtime::Task<Result<tier::GroupOffsets>> groups(client::Patience patience);
   // The last committed record of each key, in the order of the topic.
   runtime::Task<Result<std::vector<tier::SavedRecord>>> schemas(client::Patience patience);
   // Without a shared catalog, reads the objects file in `dir`. `previous` is the last result of any node.

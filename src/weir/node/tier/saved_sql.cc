@@ -63,6 +63,7 @@ Result<RestoredSql> sql_to_restore(std::string_view saved) {
   WEIR_TRY(engine::ObjectsFile file, engine::parse_objects_file(saved));
   engine::Objects objects = engine::Objects::of(std::move(file));
   for (engine::ObjectEntry& entry : objects.file.objects) {
+    entry.has_lost_state = entry.job != 0;
     if (entry.kind != sql::ObjectKind::kAlert && entry.kind != sql::ObjectKind::kSink && !engine::has_source_connector(&entry))
       continue;
     if (entry.sql.contains(kOmittedWebhook)) restored.webhook_alerts.push_back(entry.name);

@@ -43,6 +43,48 @@ void read_saved_list(Reader& in, const auto& read) {
   for (int64_t count = in.varlong(); count > 0 && !in.failed(); --count) read();
 }
 
+void write_saved_offsets(Writer& out, const std::vector<SavedOffset>& offsets) {
+  write_saved_list(out, offsets, [&](const SavedOffset& one) {
+    write_saved_id(out, one.topic_id);
+    out.varint(one.partition.value());
+    out.varlong(one.offset.value());
+    write_saved_text(out, one.metadata);
+  });
+}
+std::vector<SavedOffset> read_saved_offsets(Reader& in) {
+  std::vector<SavedOffset> offsets;
+  read_saved_list(in, [&] {
+    offsets.push_back({read_saved_id(in), PartitionIndex(in.varint()), Offset(in.varlong()), read_saved_text(in)});
+  });
+  return offsets;
+}
+
+// The offsets of a share group are nested in one offset of the zero topic ID, which earlier releases skip.
+void write_saved_groups(Writer& out, const GroupOffsets& groups) {
+  out.varlong(std::ssize(groups));
+  for (const auto& [name, offsets] : groups.committed) {
+    write_saved_text(out, name);
+    write_saved_offsets(out, offsets);
+  }
+  for (const auto& [name, offsets] : groups.share) {
+    Writer nested;
+    write_saved_offsets(nested, offsets);
+    write_saved_text(out, name);
+    write_saved_offsets(out, {{Uuid(), PartitionIndex(0), Offset(0), std::string(as_text(nested.view()))}});
+  }
+}
+void read_saved_group(Reader& in, GroupOffsets& groups) {
+  const std::string name = read_saved_text(in);
+  std::vector<SavedOffset> offsets = read_saved_offsets(in);
+  if (offsets.size() != 1 || !offsets.front().topic_id.is_zero()) {
+    groups.committed[name] = std::move(offsets);
+    return;
+  }
+  Reader nested(as_bytes(offsets.front().metadata));
+  groups.share[name] = read_saved_offsets(nested);
+  if (nested.failed()) in.fail();
+}
+
 bool is_set_by_balancer(const metadata::MetadataImage& image, std::string_view topic, std::string_view option,
                         const std::string& value) {
   const std::string* const own =
@@ -183,15 +225,7 @@ std::string ClusterObject::encode() const {
     write_saved_id(out, mark.first);
     out.varlong(mark.second);
   });
-  write_saved_list(out, groups.content, [&](const auto& group) {
-    write_saved_text(out, group.first);
-    write_saved_list(out, group.second, [&](const SavedOffset& one) {
-      write_saved_id(out, one.topic_id);
-      out.varint(one.partition.value());
-      out.varlong(one.offset.value());
-      write_saved_text(out, one.metadata);
-    });
-  });
+  write_saved_groups(out, groups.content);
   write_saved_list(out, schemas.content, [&](const SavedRecord& record) {
     write_saved_text(out, record.key);
     out.i8(record.value ? 1 : 0);
@@ -220,12 +254,7 @@ Result<ClusterObject> ClusterObject::decode(std::string_view content) {
     const Uuid id = read_saved_id(in);
     object.deleted_topics[id] = in.varlong();
   });
-  read_saved_list(in, [&] {
-    std::vector<SavedOffset>& offsets = object.groups.content[read_saved_text(in)];
-    read_saved_list(in, [&] {
-      offsets.push_back({read_saved_id(in), PartitionIndex(in.varint()), Offset(in.varlong()), read_saved_text(in)});
-    });
-  });
+  read_saved_list(in, [&] { read_saved_group(in, object.groups.content); });
   read_saved_list(in, [&] {
     SavedRecord& record = object.schemas.content.emplace_back();
     record.key = read_saved_text(in);

@@ -22,6 +22,13 @@ struct SavedOffset {
 };
 using SavedGroups = std::map<std::string, std::vector<SavedOffset>>;
 
+struct GroupOffsets {
+  SavedGroups committed;
+  SavedGroups share;  // start offsets
+
+  size_t size() const { return committed.size() + share.size(); }
+};
+
 struct SavedRecord {
   std::string key;
   std::optional<std::string> value;
@@ -47,7 +54,7 @@ struct ClusterObject {
   std::set<Uuid> directories;                  // the log directories of all brokers
   std::set<Uuid> stored_topics;                // those that may have objects
   std::map<Uuid, TimestampMs> deleted_topics;  // whose objects may be removed, and since when
-  SavedPart<SavedGroups> groups;
+  SavedPart<GroupOffsets> groups;
   SavedPart<std::vector<SavedRecord>> schemas;
   SavedPart<std::string> sql;
 
