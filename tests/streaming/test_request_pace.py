@@ -13,9 +13,9 @@ NAMES = [bytes([letter]) * 25_000 for letter in b"abcdefghijklmnopqrst"]
 CONNECTIONS = 4
 
 
-def metadata_request(correlation_id):
-    body = struct.pack("!hhihi", METADATA, 1, correlation_id, -1, len(NAMES))
-    body += b"".join(struct.pack("!h", len(name)) + name for name in NAMES)
+def metadata_request(correlation_id, names=NAMES):
+    body = struct.pack("!hhihi", METADATA, 1, correlation_id, -1, len(names))
+    body += b"".join(struct.pack("!h", len(name)) + name for name in names)
     return struct.pack("!i", len(body)) + body
 
 
@@ -44,6 +44,17 @@ class RequestPaceTest(NodeTest):
         self.assertFalse(is_answered(node, fetch_request(530, 99)))
         node.command("topic", "create", "wide", "--partitions", "250")
         eventually(lambda: is_answered(node, fetch_request(530, 99)))
+
+    def test_bytes_of_requests_are_limited(self):
+        node = self.start_node(AUTHORIZER, node_class=OwnedNode)
+        self.assertFalse(is_answered(node, metadata_request(0, NAMES * 26)))
+        eventually(lambda: "exceeds the limit of 12800000" in node.log)
+
+        node.restart()  # its log reports only a few refusals in a row
+        for number in range(12):  # each counts for a second
+            connection = self.enterContext(socket.create_connection(("localhost", node.port), WAIT_SECONDS))
+            connection.sendall(metadata_request(number, NAMES * 24))
+        eventually(lambda: "has more than 64 MiB of requests that wait" in node.log)
 
     def test_super_user_has_no_limit_on_elements(self):
         node = self.start_node(AUTHORIZER, "super.users=User:ANONYMOUS", node_class=OwnedNode)

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import json
 import random
+import socket
 import subprocess
 import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
@@ -145,6 +146,19 @@ class SessionLimits(NodeTest):
         self.assertEqual(session.run_with("DEALLOCATE ALL", []).state, "")
         holder.close()
         self.eventually(lambda: session.run(large).rows, [("1",)])
+
+    def test_large_rows_that_are_not_read_count_as_session_memory(self):
+        node = self.start_node(f"weir.sql.memory.budget={768 << 20}")  # the sessions get the minimum
+        large = "SELECT repeat('x', 40000000)"
+        holders, session = [self.connect(node) for _ in range(2)], self.connect(node)
+        for holder in holders:
+            holder.socket.sendall(message(b"Q", large.encode() + b"\0"))
+            self.eventually(lambda holder=holder: b"xxxx" in holder.socket.recv(200, socket.MSG_PEEK))
+        self.assertEqual(
+            [session.run(text).state for text in (large, f"COPY ({large}) TO STDOUT", "SELECT 1")], ["53200", "53200", ""]
+        )
+        holders[0].close()
+        self.eventually(lambda: session.run(large).state, "")
 
     def test_a_user_has_a_share_of_the_session_memory(self):
         """Each savepoint keeps a copy of the settings. Fails if those are free, or one user can take all memory."""

@@ -18,6 +18,7 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
       out_.data_row(rows->batch(), rows->row(), *formats);
       return Result<void>();
     };
+    FairMemory::Reservation row_memory = connection_.new_reservation();
     if (with_columns) out_.row_description(rows->columns(), *formats);
     for (; !outcome->remaining_rows || *outcome->remaining_rows > 0; ++sent) {
       if (sent == limit) {
@@ -38,12 +39,14 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
       if (cost <= SessionScheduler::kInlineBytesMax) {
         (void)format_row();  // without a coroutine frame for each row
       } else {
+        WEIR_CO_CHECK(reserve_session_memory(row_memory, unsent_row_bytes(cost)));
         WEIR_CO_CHECK(co_await compute(cost, format_row));
       }
       rows->advance();
       if (outcome->remaining_rows) --*outcome->remaining_rows;
       const bool is_full = connection_.has_full_buffer();
       if (is_full) WEIR_CO_CHECK(co_await connection_.send(false));
+      if (row_memory.bytes() > 0) (void)row_memory.resize(0);
       if ((is_full || (sent + 1) % SessionScheduler::kRowsPerCheck == 0) && scheduler_.should_yield())
         co_await scheduler_.next_turn(start_.pool_user());
     }

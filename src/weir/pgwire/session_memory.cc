@@ -30,11 +30,18 @@ Result<void> reserve_entry(FairMemory::Reservation& memory, std::string_view nam
 
 }  // namespace
 
+size_t unsent_row_bytes(size_t cost) {
+  constexpr size_t kFreeRowBytes = 1 << 20;
+  constexpr size_t kRowCopies = 2;  // the values, and the message
+  const size_t bytes = cost * SessionScheduler::kValueBytesPerTextByte;
+  return bytes <= kFreeRowBytes ? 0 : std::min<size_t>(kRowCopies * bytes, kSessionMemoryMin / 2);
+}
+
 Result<void> reserve_session_memory(FairMemory::Reservation& memory, size_t bytes) {
   if (memory.resize(bytes)) return {};
-  return fail_with_hint(
-      SqlState::kOutOfMemory, "out of memory for the sessions of this user",
-      "Release prepared statements, portals or savepoints, send smaller messages, or raise weir.sql.memory.budget.");
+  return fail_with_hint(SqlState::kOutOfMemory, "out of memory for the sessions of this user",
+                        "Release prepared statements, portals or savepoints, send smaller messages, read pending results, or "
+                        "raise weir.sql.memory.budget.");
 }
 
 Result<void> Session::reserve(std::string_view name, Prepared& prepared, const DescribedColumns& description) {

@@ -16,6 +16,10 @@ inline constexpr size_t kUnreservedBytesMax = 64 << 10;
 // statements.
 constexpr size_t unless_small(size_t bytes) { return bytes <= kUnreservedBytesMax ? 0 : bytes; }
 
+// What to reserve while a row is sent to a client that may not read it. `cost` is RowReader::row_cost(). One row of any size
+// fits.
+size_t unsent_row_bytes(size_t cost);
+
 // Errors: 53200.
 Result<void> reserve_session_memory(FairMemory::Reservation& memory, size_t bytes);
 

@@ -4,6 +4,7 @@
 #include "weir/server/context.h"
 #include "weir/server/decoded_request.h"
 #include "weir/server/handler_table.h"
+#include "weir/server/quota/request_elements.h"
 #include "weir/server/quota/timed_start.h"
 
 namespace weir::server {
@@ -94,7 +95,14 @@ class [[nodiscard]] ChargedStart {
 };
 
 [[gnu::noinline]] Task<Result<Answer>> serve_at_pace(HandlerContext* context, const Request* request, std::shared_ptr<UserPace> pace) {
-  if (pace->must_wait(context->now())) WEIR_CO_CHECK(co_await pace->wait(&context->executor(), request->info.stop));
+  if (!transfers_records(*request)) WEIR_CO_CHECK(check_request_bytes(*context, *request));
+  if (pace->must_wait(context->now())) {
+    if (!pace->has_room(request->bytes)) {
+      co_return fail(ErrorCode::kUnavailable, fmt::format("{} has more than {} MiB of requests that wait for its share of the broker",
+                                                          request->info.session->principal, UserPace::kWaitingBytesMax >> 20));
+    }
+    WEIR_CO_CHECK(co_await pace->wait(&context->executor(), request->info.stop, request->bytes));
+  }
   co_return co_await ChargedStart(request->handler->serve(*context, *request), *context, *request, *pace);
 }
 

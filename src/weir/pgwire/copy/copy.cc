@@ -54,6 +54,7 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
     }
     return Result<void>();
   };
+  FairMemory::Reservation row_memory = connection_.new_reservation();
   for (;;) {
     while (rows.awaits_changes()) {
       WEIR_CO_CHECK(co_await connection_.send());
@@ -62,10 +63,13 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
     }
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
     if (!has_row) break;
-    WEIR_CO_CHECK(co_await compute(rows.row_cost(), format_row));
+    const size_t cost = rows.row_cost();
+    if (const size_t bytes = unsent_row_bytes(cost); bytes > 0) WEIR_CO_CHECK(reserve_session_memory(row_memory, bytes));
+    WEIR_CO_CHECK(co_await compute(cost, format_row));
     rows.advance();
     const bool is_full = connection_.has_full_buffer();
     if (is_full) WEIR_CO_CHECK(co_await connection_.send(false));
+    if (row_memory.bytes() > 0) (void)row_memory.resize(0);
     if ((is_full || rows.count() % SessionScheduler::kRowsPerCheck == 0) && scheduler_.should_yield())
       co_await scheduler_.next_turn(start_.pool_user());
   }

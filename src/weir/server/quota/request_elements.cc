@@ -26,6 +26,16 @@ size_t partitions_in_cluster(const metadata::MetadataImage& image) {
 
 }  // namespace
 
+Result<void> check_request_bytes(const HandlerContext& context, const Request& request) {
+  constexpr size_t kBytesPerElement = 256;  // the longest topic name
+  if (request.bytes <= kElementsAlwaysAllowed * kBytesPerElement) return {};
+  const size_t limit = (request_elements_max(context, request) + partitions_in_cluster(context.image())) * kBytesPerElement;
+  if (request.bytes <= limit) return {};
+  return fail(ErrorCode::kInvalidRequest,
+              fmt::format("a request of {} bytes exceeds the limit of {}; send smaller requests, or increase {}", request.bytes,
+                          limit, kElementsOption));
+}
+
 Result<void> decode_request(HandlerContext& context, const Request& request, const protocol::Message& type, void* instance) {
   size_t limit = request_elements_max(context, request);
   if (limit < request.body.size()) limit += kElementsPerPartition * partitions_in_cluster(context.image());

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <utility>
 
 #include "weir/runtime/semaphore.h"
 #include "weir/runtime/task.h"
@@ -22,21 +23,32 @@ class UserPace {
  public:
   static constexpr int kTimePerCost = 3;  // a user gets a third of the shard
   static constexpr Duration kBurstCost = 10ms;
+  static constexpr size_t kWaitingBytesMax = 64 << 20;
 
   bool must_wait(MonoTime now) const { return ready_at_ > now || queue_.available() == 0; }
+  // Whether a request of this size may wait. The memory of waiting requests is not available to other users.
+  bool has_room(size_t bytes) const { return waiting_bytes_ == 0 || waiting_bytes_ + bytes <= kWaitingBytesMax; }
   // Errors: kCancelled.
-  runtime::Task<Result<void>> wait(runtime::Executor* executor, runtime::StopToken stop) {
-    WEIR_CO_CHECK(co_await queue_.acquire(*executor, 1, Deadline::never(), stop));
-    const runtime::HeldPermit held(queue_);
-    while (ready_at_ > executor->now()) WEIR_CO_CHECK(co_await runtime::sleep_until(*executor, ready_at_, stop));
-    co_return Result<void>();
+  runtime::Task<Result<void>> wait(runtime::Executor* executor, runtime::StopToken stop, size_t bytes = 0) {
+    waiting_bytes_ += bytes;
+    const Result<void> waited = co_await wait_for_turn(executor, std::move(stop));
+    waiting_bytes_ -= bytes;
+    co_return waited;
   }
   void charge(Duration cost, MonoTime now) {
     ready_at_ = std::max(ready_at_, now + -(kTimePerCost * kBurstCost)) + kTimePerCost * cost;
   }
 
  private:
+  runtime::Task<Result<void>> wait_for_turn(runtime::Executor* executor, runtime::StopToken stop) {
+    WEIR_CO_CHECK(co_await queue_.acquire(*executor, 1, Deadline::never(), stop));
+    const runtime::HeldPermit held(queue_);
+    while (ready_at_ > executor->now()) WEIR_CO_CHECK(co_await runtime::sleep_until(*executor, ready_at_, stop));
+    co_return Result<void>();
+  }
+
   runtime::Semaphore queue_{1};
+  size_t waiting_bytes_ = 0;
   MonoTime ready_at_;
 };
 
