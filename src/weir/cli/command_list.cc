@@ -31,9 +31,9 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
     kAclAllowCommand, kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand,
     kTxnCommand, kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
     kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand,
-    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRestoreCommand, kMirrorCommand, kMirrorCreateCommand,
+    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRepairCommand, kTierRestoreCommand, kMirrorCommand, kMirrorCreateCommand,
     kMirrorStatusCommand, kMirrorPromoteCommand, kMirrorPauseCommand, kMirrorResumeCommand, kMirrorVerifyCommand,
-    kMirrorDeleteCommand;
+    kMirrorDeleteCommand, kRecoveryCommand, kRecoveryStatusCommand, kRecoveryFinishCommand, kRecoveryBeginCommand;
 
 namespace {
 
@@ -77,8 +77,9 @@ operations
   log dump FILE|DIR...        print log segments, indexes, checkpoints and snapshots
   backup --to DIR             back up topics, committed offsets and SQL objects
   restore DIR                 restore a backup
-  tier check|restore URL      check tiered storage, or rebuild a cluster from it
+  tier check|repair|restore   check or repair tiered storage, or rebuild a cluster from it
   mirror COMMAND              copy another cluster: create, status, promote, pause, resume, verify, delete
+  recovery COMMAND            after a promotion or a restore: status, finish; begin for a snapshot
   bench COMMAND               run a benchmark: produce, consume, e2e, connections, groups
 
 demos
@@ -184,6 +185,7 @@ std::span<const Command> command_list() {
       backup::kRestoreCommand,
       kTierCommand,
       kTierCheckCommand,
+      kTierRepairCommand,
       kTierRestoreCommand,
       kMirrorCommand,
       kMirrorCreateCommand,
@@ -193,6 +195,10 @@ std::span<const Command> command_list() {
       kMirrorResumeCommand,
       kMirrorVerifyCommand,
       kMirrorDeleteCommand,
+      kRecoveryCommand,
+      kRecoveryStatusCommand,
+      kRecoveryFinishCommand,
+      kRecoveryBeginCommand,
       kDoctorCommand,
       kCompletionCommand,
       kVersionCommand,

@@ -46,7 +46,11 @@ class Context {
   SourceOverride* source_override() const { return access_.source_override; }
   // Those of the cluster, without their effects. They can change at any suspension. Empty in a process without a broker.
   const Recoveries& recoveries() const { return recoveries_; }
-  void set_recoveries(Recoveries recoveries) { recoveries_ = std::move(recoveries); }
+  bool knows_recoveries() const { return knows_recoveries_; }
+  void set_recoveries(Recoveries recoveries) {
+    recoveries_ = std::move(recoveries);
+    knows_recoveries_ = true;
+  }
 
   // Returns the value of ${file:PATH:KEY}, ${file:PATH} or ${env:NAME}, and any other text unchanged. Call it for each connection
   // attempt, so that a rotated secret takes effect. Errors: kUnavailable if the file, the key or the variable is missing.
@@ -81,6 +85,7 @@ class Context {
   std::unique_ptr<runtime::Network> network_;
   runtime::Environment env_;
   Recoveries recoveries_;
+  bool knows_recoveries_ = false;
 };
 
 }  // namespace weir::connect

@@ -21,15 +21,14 @@ struct ClusterMembership {
   BrokerId node;
   std::string address;       // the node's SQL listener; empty if it has none
   std::set<BrokerId> nodes;  // all registered nodes, including this one
-  // The shared catalog exists, or the cluster has several nodes and all announce weir.sql.shared.
+  // The shared catalog exists, weir.sql.state asks for it, or the cluster has several nodes and all announce weir.sql.shared.
   bool shares_objects = false;
   bool is_draining = false;                    // weir.sql.drain
   Uuid export_topic = {};                      // the ID of TopicNames::exports(); zero if that topic does not exist
   int planner_version = sql::kPlannerVersion;  // the latest that every node which can share objects supports
   std::set<std::string> mirrored_topics = {};  // those that are not promoted yet
   SqlHold hold = SqlHold::kNone;
-  bool wants_state_in_topics = false;  // weir.sql.state
-  TextMap recovery_entries = {};       // for parse_recoveries(), without the effects
+  TextMap recovery_entries = {};  // for parse_recoveries(), without the effects
   friend bool operator==(const ClusterMembership&, const ClusterMembership&) = default;
 };
 

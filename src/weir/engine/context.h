@@ -20,6 +20,7 @@ struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
   client::Patience patience(Duration time_max) const { return {Deadline::at(env.executor.now() + time_max), stop.token()}; }
   MemberSupport member_support() const { return MemberSupport::of(options.membership, placed_state_level); }
+  SqlHold hold() const { return options.membership ? options.membership->hold : SqlHold::kNone; }
 
   runtime::Environment& env;
   client::Cluster& cluster;

@@ -115,6 +115,8 @@ Engine::Engine(runtime::Environment& env, client::Cluster& cluster, EngineOption
 Engine::~Engine() = default;
 
 Task<Result<void>> Engine::open() {
+  if (const std::optional<ClusterMembership>& membership = state_->context.options.membership)
+    state_->context.connectors.set_recoveries(parse_recoveries(membership->recovery_entries));
   state_->mirrors.check();
   return state_->directory_import.open();
 }
@@ -297,6 +299,7 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
 
 void Engine::set_membership(ClusterMembership membership) {
   state_->local.set_nodes(membership.nodes);
+  state_->context.connectors.set_recoveries(parse_recoveries(membership.recovery_entries));
   state_->context.options.membership = std::move(membership);
   state_->mirrors.check();
 }

@@ -223,8 +223,47 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
                             found.number < expected ? "it was restored from a backup or created again"
                                                     : "another writer has taken over, or the sink's state is an older copy"));
   }
+  if (state_.followed_recovery < required_recovery_) {
+    state_.followed_recovery = required_recovery_;
+    has_new_metadata_ = true;
+  }
   nonce_ = std::move(nonce);
   return {};
+}
+
+bool CommitOutbox::is_behind(const SinkTarget& target) const {
+  const SinkProgress& found = target.progress;
+  const uint64_t expected = state_.number - (sealed_id_.empty() ? 0 : 1);
+  return !found.id.empty() && found.id != previous_id_ && found.id != sealed_id_ && found.number > expected;
+}
+
+void CommitOutbox::follow_offsets(FunctionRef<std::string(const std::string&)> follow) {
+  for (std::string* const offsets : {&offsets_, &held_offsets_}) {
+    if (offsets->empty()) continue;
+    *offsets = follow(*offsets);
+    if (offsets->empty()) *offsets = kNoSourceOffsets;
+  }
+  has_new_metadata_ = true;
+}
+
+void CommitOutbox::take_over(const SinkTarget& target, std::optional<std::string> offsets) {
+  WEIR_ASSERT(nonce_.empty() && !unsynced_epoch_, state_.number);
+  if (offsets) {
+    WEIR_ASSERT(rows_.can_resume && held_offsets_.empty(), state_.number);
+    sealed_id_.clear();
+    state_.is_closed = state_.commit_rows = state_.waiting_rows = 0;
+    state_.waiting_bytes = 0;
+    state_.unsent_chunk = state_.open_chunk = state_.next_chunk;
+    offsets_ = std::move(*offsets);
+  } else {
+    state_.keeps_other_rows = 1;
+  }
+  state_.has_base = 1;
+  state_.starts_over = state_.replaces_rows = 0;
+  state_.number = target.progress.number + (sealed_id_.empty() ? 0 : 1);
+  is_rebased_ = !sealed_id_.empty();
+  previous_id_ = target.progress.id;
+  has_new_metadata_ = true;
 }
 
 std::optional<SinkCommit> CommitOutbox::ready() const {

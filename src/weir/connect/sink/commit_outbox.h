@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/base/function_ref.h"
 #include "weir/connect/sink/net_changes.h"
 #include "weir/runtime/wait_queue.h"
 
@@ -54,6 +55,10 @@ class CommitOutbox {
 
   // Whether the sink has ever read the target's progress. Only then is offsets() known.
   bool has_base() const { return state_.has_base != 0; }
+  // `number` is that of the last recovery that has brought SQL state from another cluster, or 0. Call it before the first epoch.
+  void require_recovery(int64_t number) { required_recovery_ = number; }
+  // Whether the state predates that recovery, and has not been compared with the target since. offsets() may still change.
+  bool is_recovered() const { return has_base() && state_.followed_recovery < required_recovery_; }
   // Whether the sink's result began empty, instead of continuing from the target's offsets. Requires has_base().
   bool starts_over() const { return state_.starts_over != 0; }
   // The source offsets that the added and the held rows cover, as SinkProgress::offsets.
@@ -78,6 +83,8 @@ class CommitOutbox {
   uint64_t suppressed_changes() const { return state_.suppressed_changes; }
   // The source offsets between those of an earlier sink's last commit and the first ones that this sink reads.
   uint64_t missed_offsets() const { return state_.missed_offsets; }
+  // Whether the sink has continued in a target whose rows may differ from its result; see take_over().
+  bool keeps_other_rows() const { return state_.keeps_other_rows != 0; }
   size_t bytes() const { return chunks_.bytes() + even_.table().bytes() + odd_.table().bytes(); }
   uint64_t spilled_bytes() const {
     return chunks_.spilled_bytes() + even_.table().spilled_bytes() + odd_.table().spilled_bytes();
@@ -95,6 +102,15 @@ class CommitOutbox {
   // Compares the target's progress with the sink's, and acknowledges the sealed commit if the target has it. `nonce` is random.
   // Errors: kObjectNotInPrerequisiteState if the target has a commit that the sink does not expect.
   Result<void> open(const SinkTarget& target, std::string nonce);
+  // Whether the target has a commit that the original of a recovered sink has made since the state was stored.
+  bool is_behind(const SinkTarget& target) const;
+  // Whether a held epoch has covered offsets whose rows are not in the outbox yet.
+  bool has_held_offsets() const { return !held_offsets_.empty(); }
+  // These precede open(), for a sink that is_recovered(). The first replaces offsets() by the result of `follow`.
+  void follow_offsets(FunctionRef<std::string(const std::string&)> follow);
+  // The next commit follows that of `target`, and does not replace its rows. With `offsets`, the target has all rows of the
+  // outbox, which are dropped. Also for a sink without a base.
+  void take_over(const SinkTarget& target, std::optional<std::string> offsets);
   // Whether a new sink would continue after the offsets of `target`.
   bool resumes(const SinkTarget& target) const {
     return rows_.can_resume && !target.replaces_rows && !target.progress.offsets.empty();
@@ -137,6 +153,8 @@ class CommitOutbox {
     uint64_t missed_offsets = 0;
     uint64_t unread_offsets = 0;
     uint64_t suppressed_changes = 0;
+    int64_t followed_recovery = 0;
+    uint64_t keeps_other_rows = 0;
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }
@@ -168,6 +186,7 @@ class CommitOutbox {
   std::string base_offsets_;
   bool has_new_metadata_ = false;
 
+  int64_t required_recovery_ = 0;
   std::string nonce_;  // empty until open()
   std::optional<uint64_t> unsynced_epoch_;
   bool is_rebased_ = false;  // the sealed commit has a new `previous_id_`, which no epoch has yet

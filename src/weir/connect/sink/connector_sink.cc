@@ -102,7 +102,7 @@ void ConnectorSink::on_restored() {
 
 void ConnectorSink::on_repositioned(const streams::Position& position) {
   if (resumed_inputs_.empty()) return;
-  if (!outbox_.has_base() || held_.size() > 0) {
+  if (!knows_offsets() || held_.size() > 0) {
     const std::string stored = held_position(position);
     held_.put(streams::big_endian(first_held_ + held_.size()), stored);
     held_bytes_ += stored.size();
@@ -111,6 +111,14 @@ void ConnectorSink::on_repositioned(const streams::Position& position) {
   if (!offsets_) offsets_ = TargetPosition::parse(outbox_.offsets()).offsets;
   offsets_->rewind(position.topic, position.partition.value(), position.next.value());
   has_new_offsets_ = has_new_offsets_ || !offsets_->text().empty();
+}
+
+void ConnectorSink::set_recoveries(const Recoveries& recoveries, bool has_lost_state, int64_t resumed_at_us) {
+  recoveries_ = &recoveries;
+  has_lost_state_ = has_lost_state;
+  resumed_at_us_ = resumed_at_us;
+  const Recovery* const last = last_recovery_with_state(recoveries);
+  outbox_.require_recovery(last == nullptr ? 0 : last->number);
 }
 
 void ConnectorSink::on_caught_up() {
@@ -140,8 +148,7 @@ std::optional<uint64_t> ConnectorSink::backlog_progress() const {
 }
 
 bool ConnectorSink::needs_epoch(columnar::TimestampUs now) const {
-  return has_new_connector_bytes_ || outbox_.needs_epoch(now) || (held_.size() > 0 && outbox_.has_base()) ||
-         graph_.needs_epoch(now);
+  return has_new_connector_bytes_ || outbox_.needs_epoch(now) || (held_.size() > 0 && knows_offsets()) || graph_.needs_epoch(now);
 }
 
 std::vector<streams::StepStatistics> ConnectorSink::statistics() const {
@@ -181,7 +188,7 @@ void ConnectorSink::begin_epoch(const streams::Frontier& at) {
     const auto position = std::ranges::find(at.positions, input.source, &streams::Position::source);
     if (position != at.positions.end()) input.topic = position->topic;
   }
-  if (!resumed_inputs_.empty() && !offsets_ && outbox_.has_base()) offsets_ = TargetPosition::parse(outbox_.offsets()).offsets;
+  if (!resumed_inputs_.empty() && !offsets_ && knows_offsets()) offsets_ = TargetPosition::parse(outbox_.offsets()).offsets;
 }
 
 Step ConnectorSink::release_held_input() {
@@ -237,6 +244,8 @@ Step ConnectorSink::finish_epoch(const streams::Frontier& at) {
     case Stage::kGraph:
       if (finish_graph_epoch(at) == Step::kMoreOutput || is_memory_denied()) return Step::kMoreOutput;
       if (std::exchange(has_new_offsets_, false)) {
+        // A running sink has only offsets of this cluster, which no recovery changes.
+        if (recoveries_ != nullptr && !recoveries_->empty()) offsets_->set_recovery(recoveries_->back().id);
         outbox_.add_unread_offsets(offsets_->take_unread_offsets());
         outbox_.set_offsets(offsets_->text());
       }

@@ -43,6 +43,11 @@ class ConnectorSink final : public streams::Dataflow {
   void set_connector_bytes(size_t bytes);
   uint64_t spill_max() const { return spill_max_; }
   const std::string& spill_dir() const { return spill_dir_; }
+  // Call it before the job runs. `recoveries` outlives the sink. `resumed_at_us` is the time of its last RESUME, or 0.
+  void set_recoveries(const Recoveries& recoveries, bool has_lost_state, int64_t resumed_at_us);
+  // Whether a recovery has brought the sink back without its state.
+  bool has_lost_state() const { return has_lost_state_; }
+  int64_t resumed_at_us() const { return resumed_at_us_; }
   // Empty if the sink cannot resume.
   const std::vector<InputStart>& source_starts() const { return source_starts_; }
 
@@ -83,6 +88,7 @@ class ConnectorSink final : public streams::Dataflow {
     Uuid topic = {};  // zero until an epoch has reported it
   };
 
+  bool knows_offsets() const { return outbox_.has_base() && !outbox_.is_recovered(); }
   void begin_epoch(const streams::Frontier& at);
   streams::Step process_new_rows(size_t input, const columnar::Batch& rows);
   // These perform one step of their stage.
@@ -105,6 +111,9 @@ class ConnectorSink final : public streams::Dataflow {
   bool is_graph_finished_ = false;
   uint64_t result_rows_ = 0;  // since the start
 
+  const Recoveries* recoveries_ = nullptr;
+  bool has_lost_state_ = false;
+  int64_t resumed_at_us_ = 0;
   std::vector<ResumedInput> resumed_inputs_;  // empty if the sink cannot resume
   std::vector<InputStart> source_starts_;
   std::optional<SourceOffsets> offsets_;  // nullopt until the outbox knows them

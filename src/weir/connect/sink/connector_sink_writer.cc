@@ -8,7 +8,9 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/client/producer.h"
+#include "weir/client/recoveries.h"
 #include "weir/connect/context.h"
+#include "weir/connect/sink/recovered_target.h"
 #include "weir/connect/sink/target_history.h"
 #include "weir/runtime/temporary_file.h"
 #include "weir/streams/dead_letter.h"
@@ -137,6 +139,11 @@ Status ConnectorSinkWriter::status() const {
                     "of the source, or were deleted from its topic",
                     outbox.missed_offsets()));
   }
+  if (outbox.keeps_other_rows()) {
+    status.warnings.emplace_back(
+        "its target has kept the rows from before a recovery, so it may differ from the result; to replace them, drop the sink "
+        "and create it again");
+  }
   if (!connector_warning_.empty()) status.warnings.push_back(connector_warning_);
   return status;
 }
@@ -148,6 +155,7 @@ Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
     sink_.set_connector_bytes(0);
     if (!stop.stop_requested()) error_ = ended.error();
     if (job_.replica_status().is_fenced) break;
+    co_await store_effects(stop);
     again = co_await retry_.after_failure(ended.error(), stop);
   }
 }
@@ -157,6 +165,35 @@ void ConnectorSinkWriter::request_flush() {
   job_.wake();
 }
 
+Task<Result<void>> ConnectorSinkWriter::follow_recoveries(SinkTarget* target, runtime::StopToken stop) {
+  if (sink_.outbox().has_base() && !sink_.outbox().is_recovered()) co_return Result<void>();
+  const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkOffsetsTimeout), stop};
+  std::vector<Uuid> topics;
+  for (const InputStart& source : sink_.source_starts()) {
+    if (target->progress.offsets.empty()) break;
+    const Result<client::TopicPtr> topic = co_await cluster_.topic(source.topic, patience);
+    if (!topic && topic.error().code() == ErrorCode::kUnknownTopicOrPartition) continue;
+    WEIR_CO_CHECK(topic);
+    topics.push_back((*topic)->id);
+  }
+  const Recoveries& known = context_.recoveries();
+  RecoveredTarget recovered = recover_target(known, topics, sink_, *target);
+  if (recovered.effects && !known.empty())
+    unstored_effects_ = recovery_effects_entry(known.back().id, {sink_.name(), "sink", true, std::move(*recovered.effects)});
+  co_return recovered.outcome;
+}
+
+// A failure is retried with the next attempt of the writer, and does not delay the rows.
+Task<void> ConnectorSinkWriter::store_effects(runtime::StopToken stop) {
+  if (unstored_effects_.empty()) co_return;
+  const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkOffsetsTimeout), std::move(stop)};
+  const Result<void> stored = co_await client::store_recovery_entries(cluster_, unstored_effects_, patience);
+  if (stored)
+    unstored_effects_.clear();
+  else
+    context_.env().log.warning("sink \"{}\" cannot update weir recovery status: {}", sink_.name(), stored.error().describe());
+}
+
 Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   CommitOutbox& outbox = sink_.outbox();
   WEIR_CO_TRY(std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
@@ -164,7 +201,8 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   connector->limit_memory(sink_.connector_bytes_max(), {create_spill_file, sink_.spill_max()});
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   const bool was_new = outbox.is_new();
-  WEIR_CO_TRY(const SinkTarget target, co_await connector->open(was_new, stop));
+  WEIR_CO_TRY(SinkTarget target, co_await connector->open(was_new, stop));
+  if (context_.knows_recoveries()) WEIR_CO_CHECK(co_await follow_recoveries(&target, stop));
   if (!outbox.has_base() && outbox.resumes(target)) {
     const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkOffsetsTimeout), stop};
     WEIR_CO_TRY(const uint64_t missed,
@@ -177,6 +215,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   // The other writer may be the successor of this job.
   if (!compared) WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   WEIR_CO_CHECK(compared);
+  co_await store_effects(stop);
   if (was_new && !outbox.is_new()) {
     // The target already has the first commit, so the connector must not treat the next one as the first.
     connector.reset();

@@ -49,6 +49,9 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
 
   // Returns only with an error.
   runtime::Task<Result<void>> write_all(runtime::StopToken stop);
+  // Applies recover_target().
+  runtime::Task<Result<void>> follow_recoveries(SinkTarget* target, runtime::StopToken stop);
+  runtime::Task<void> store_effects(runtime::StopToken stop);
   runtime::Task<Result<void>> write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop);
   runtime::Task<Result<void>> maintain(SinkConnector* connector, runtime::StopToken stop);
   // Reads the batches of the ready commit. Returns the number of dead letters.
@@ -63,6 +66,7 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
   const uint64_t earlier_rejected_rows_;  // before this writer started
   Status status_;
   std::string connector_warning_;
+  TextMap unstored_effects_;
   Retry retry_;
   std::optional<Error> error_;
   std::optional<MonoTime> batch_started_at_;  // while a commit is being written

@@ -11,6 +11,8 @@
 namespace weir::connect {
 namespace {
 
+constexpr std::string_view kOffsetsRecoveryPrefix = "recovery=";
+
 size_t hidden_column_index(const columnar::Schema& source, streams::HiddenColumn column) {
   return source.fields.size() - streams::kHiddenColumns + static_cast<size_t>(column);
 }
@@ -28,6 +30,8 @@ SourceOffsets SourceOffsets::parse(std::string_view text) {
   SourceOffsets offsets;
   while (!text.empty()) {
     std::string_view entry = take_offsets_field(text, ',');
+    if (entry.starts_with(kOffsetsRecoveryPrefix))
+      offsets.recovery_ = Uuid::parse(entry.substr(kOffsetsRecoveryPrefix.size())).value_or(Uuid());
     const std::optional<Uuid> topic = Uuid::parse(take_offsets_field(entry, ':'));
     const std::string_view digits = take_offsets_field(entry, ':');
     int32_t partition = -1;
@@ -43,13 +47,57 @@ std::string SourceOffsets::text() const {
   std::string text;
   for (const auto& [partition, next] : next_)
     text += fmt::format("{}{}:{}:{}", text.empty() ? "" : ",", partition.first.text(), partition.second, next);
+  if (!text.empty() && !recovery_.is_zero()) text += fmt::format(",{}{}", kOffsetsRecoveryPrefix, recovery_.text());
   return text;
+}
+
+bool SourceOffsets::has_topic(Uuid topic) const {
+  const auto first = next_.lower_bound({topic, 0});
+  return first != next_.end() && first->first.first == topic;
+}
+
+bool SourceOffsets::covers(const SourceOffsets& other) const {
+  return std::ranges::all_of(other.next_, [this](const auto& one) {
+    const auto own = next_.find(one.first);
+    return one.second <= (own == next_.end() ? 0 : own->second);
+  });
+}
+
+std::optional<SourceOffsets::Followed> SourceOffsets::follow(const Recoveries& known) {
+  auto later = known.begin();
+  if (!recovery_.is_zero()) {
+    later = std::ranges::find(known, recovery_, &Recovery::id);
+    if (later == known.end()) return std::nullopt;
+    ++later;
+  }
+  Followed followed;
+  for (const Recovery& recovery : std::ranges::subrange(later, known.end())) {
+    for (const auto& [key, next] : std::exchange(next_, {})) {
+      const TopicFork* const topic = recovery.find_original_topic(key.first);
+      if (topic == nullptr) {
+        next_.emplace(key, next);
+        continue;
+      }
+      const PartitionIndex partition(key.second);
+      const PartitionFork fork = topic->at(partition);
+      const Offset common_end = fork.renumbered_from == kNoOffset ? fork.offset : fork.renumbered_from;
+      if (Offset(next) > common_end)
+        followed.lost.push_back({RecoveryEffect::Kind::kIncludesLost, topic->name, partition, common_end, Offset(next)});
+      if (Offset(next) >= common_end)
+        next_[{topic->id, key.second}] = fork.offset.value();
+      else if (fork.renumbered_from == kNoOffset || next == 0)
+        next_[{topic->id, key.second}] = next;
+      else
+        followed.untranslated = topic->name;
+    }
+    recovery_ = recovery.id;
+  }
+  return followed;
 }
 
 int64_t SourceOffsets::uncovered_before(Uuid topic, int32_t partition, int64_t start) const {
   if (has_partition(topic, partition)) return std::max<int64_t>(start - next_.at({topic, partition}), 0);
-  const auto first = next_.lower_bound({topic, 0});
-  return next_.empty() || (first != next_.end() && first->first.first == topic) ? start : 0;
+  return next_.empty() || has_topic(topic) ? start : 0;
 }
 
 void SourceOffsets::rewind(Uuid topic, int32_t partition, int64_t next) {

@@ -14,7 +14,26 @@ constexpr size_t kObjectsReadBytesMax = size_t{1} << 30;
 
 }  // namespace
 
+std::string_view hold_text(SqlHold hold) {
+  switch (hold) {
+    case SqlHold::kNone: break;
+    case SqlHold::kOption: return "SQL is on hold, because weir.sql.hold is set";
+    case SqlHold::kStandby: return "SQL is on hold until weir mirror promote, because this cluster is a standby";
+    case SqlHold::kSnapshot: return "SQL is on hold until weir recovery finish, because this cluster was started from a snapshot";
+  }
+  return "";
+}
+
+bool ObjectStore::update_hold() {
+  if (hold_ == context_.hold()) return false;
+  hold_ = context_.hold();
+  context_.env.log.info("{}", hold_ == SqlHold::kNone ? "SQL is no longer on hold" : hold_reason());
+  changed_jobs_.merge(changed_jobs({}, objects_));
+  return true;
+}
+
 Task<Result<bool>> ObjectStore::open() {
+  update_hold();
   runtime::Disk& disk = context_.env.disk;
   const Result<runtime::DirEntry> existing = co_await disk.stat(context_.options.dir);
   if (!existing && existing.error().code() == ErrorCode::kNotFound) co_return false;
@@ -68,7 +87,9 @@ Task<Result<void>> ObjectStore::commit(Objects next) {
 
 std::string ObjectStore::pause_reason(const ObjectEntry& source) const {
   const auto denied = unauthorized_.find(source.name);
-  return source.pause ? source.pause->reason : denied != unauthorized_.end() ? denied->second.message() : "";
+  return source.pause                    ? source.pause->reason
+         : denied != unauthorized_.end() ? denied->second.message()
+                                         : std::string(hold_reason());
 }
 
 void ObjectStore::set_unauthorized(Unauthorized unauthorized) {

@@ -21,6 +21,9 @@ namespace weir::engine {
 // Objects whose owners lack a permission, with the reason.
 using Unauthorized = std::map<std::string, Error, std::less<>>;
 
+// The reason for users, with the remedy. Empty for kNone.
+std::string_view hold_text(SqlHold hold);
+
 class ObjectStore {
  public:
   explicit ObjectStore(EngineContext& context) : context_(context) {}
@@ -46,6 +49,10 @@ class ObjectStore {
   const Unauthorized& unauthorized() const { return unauthorized_; }
   // Logs the objects that were authorized until now.
   void set_unauthorized(Unauthorized unauthorized);
+  // Why nothing may run or change, as of the last update_hold(); otherwise empty.
+  std::string_view hold_reason() const { return hold_text(hold_); }
+  // Adopts EngineContext::hold(). Returns whether it has changed, which counts as a change of all jobs.
+  bool update_hold();
   // The jobs whose objects have changed, or have lost or regained a permission, since the last call.
   JobIds take_changed_jobs() { return std::exchange(changed_jobs_, {}); }
   // Why a source with a connector must not run; otherwise empty.
@@ -68,6 +75,7 @@ class ObjectStore {
   Objects objects_;
   std::atomic<uint64_t> version_ = 1;
   Unauthorized unauthorized_;
+  SqlHold hold_ = SqlHold::kNone;
   JobIds changed_jobs_;
   EntryTexts entry_texts_;
   std::string catalog_copy_;

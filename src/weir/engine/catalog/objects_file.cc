@@ -227,6 +227,7 @@ std::string entry_text(const ObjectEntry& entry) {
   if (entry.message_tag != 0) json.field("message_tag", entry.message_tag);
   write_version_fields(entry, json);
   write_acknowledgements(entry.acknowledgements, json);
+  if (entry.has_lost_state) json.field("lost_state", true);
   if (entry.resume) write_resume(*entry.resume, json);
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
@@ -268,6 +269,7 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   if (object.field("message_tag") != nullptr) {
     WEIR_TRY(entry.message_tag, number_field(object, "message_tag"));
   }
+  entry.has_lost_state = object.field("lost_state") != nullptr;
   if (const codec::JsonValue* const resume = object.field("resume")) {
     WEIR_TRY(entry.resume, parse_resume(*resume));
   }

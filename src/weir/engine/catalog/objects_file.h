@@ -132,6 +132,7 @@ struct ObjectEntry {
   std::optional<FrozenVersion> frozen = {};
   uint64_t message_tag = 0;                                   // of an alert: chosen at its creation, and kept by every edit
   std::vector<WarningAcknowledgement> acknowledgements = {};  // some may no longer apply
+  bool has_lost_state = false;  // weir tier restore has brought it back, and it has not been rebuilt since
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

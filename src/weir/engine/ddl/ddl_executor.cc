@@ -20,6 +20,7 @@
 #include "weir/engine/ddl/edit_inputs.h"
 #include "weir/engine/ddl/forced_drop.h"
 #include "weir/engine/ddl/missing_fields.h"
+#include "weir/engine/ddl/recovered_outputs.h"
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/table_changes.h"
 #include "weir/engine/ddl/table_redefinition.h"
@@ -329,6 +330,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await plan_resumes({context_, *deployment_, privileges_, caller}, &text.prepared, &*plan, &text.results));
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warnings, old_keys_warning(text.prepared[i], *plan, *deployment_));
+  co_await warn_of_recovered_outputs(&context_, &store_.objects(), &*plan, &text.results.back().warnings);
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
@@ -469,12 +471,13 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
   co_await selector_.maintain(stopping);
-  if (!deployment_->check_changeable()) co_return lock_.release();
-  co_await supervisor_.check();
+  co_await deployment_->update_hold();
+  const bool is_changeable = deployment_->check_changeable().has_value();
+  if (is_changeable) co_await supervisor_.check();
   indexes_.update(deployment_->jobs());
-  co_await table_retention_.check(stopping);
-  co_await default_topics_.delete_unused(stopping);
-  if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
+  if (is_changeable) co_await table_retention_.check(stopping);
+  if (is_changeable) co_await default_topics_.delete_unused(stopping);
+  if (is_changeable && context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
     Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
     const Result<void> split = co_await deployment_->set_unauthorized(std::move(unauthorized));
     if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());

@@ -43,6 +43,11 @@ Task<Result<void>> DirectoryImport::open() {
     co_return Result<void>();
   }
   if (!is_due()) co_return exists ? co_await start_local() : Result<void>();
+  // An import takes a missing directory for a lost disk, but weir tier restore creates none.
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (entry.has_lost_state && !has_marker_)
+      WEIR_CO_CHECK(co_await context_.env.disk.create_directories(local_.jobs().job_dir(entry.job)));
+  }
   // So that the first request does not see an empty catalog.
   if (store_.objects().file.is_empty()) (void)co_await failover_.catalog().sync(context_.patience(kImportReadTimeMax));
   co_await local_.stop();

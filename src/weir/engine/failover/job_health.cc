@@ -19,6 +19,8 @@ JobHealth health_of_workload(Failover& failover, const std::string& workload, co
   const JobScheduler& scheduler = failover.scheduler();
   const placement::Assignment* const assigned = scheduler.assignment(workload);
   const std::string owner = assigned == nullptr ? "" : assigned->owner;
+  if (const SqlHold hold = failover.context().hold(); hold != SqlHold::kNone)
+    return {kUnassigned, "", std::string(hold_text(hold))};
   if (!scheduler.is_connected()) {
     return {local != nullptr && local->is_running ? kRunning : kUnknown, owner,
             fmt::format("{} is not connected to group {}, which assigns the jobs", member_text(failover, failover.member()),

@@ -89,6 +89,7 @@ Task<void> JobScheduler::remove_leftovers(JobScheduler* self) {
   while (co_await runtime::sleep_until(executor, executor.now() + kLeftoverSearchInterval, self->stop_.token())) {
     const uint64_t generation = self->group_.generation();
     const std::vector<std::string>& members = self->placement().members;
+    if (self->context_.hold() != SqlHold::kNone) continue;
     if (generation == searched_generation || members.empty() || std::ranges::min(members) != self->services_.member) continue;
     if (co_await self->topics_.remove_leftovers(self->stop_.token())) searched_generation = generation;
   }
@@ -123,7 +124,7 @@ const placement::Assignment* JobScheduler::assignment(std::string_view workload)
 
 bool JobScheduler::owns_source(std::string_view name) const {
   const placement::Assignment* const assigned = assignment(source_workload(name));
-  if (assigned == nullptr || assigned->owner != services_.member) return false;
+  if (assigned == nullptr || assigned->owner != services_.member || context_.hold() != SqlHold::kNone) return false;
   // The placement may be that of a dropped source of the same name.
   const auto& properties = services_.catalog.latest().properties;
   const auto required = properties.find(source_member_property(name));
@@ -141,7 +142,7 @@ JobRole JobScheduler::role_in(uint64_t id, const std::set<uint64_t>& suspended) 
   // The leader of the group may have had an older catalog.
   const bool stays_owner = !placement().members.empty() && current != nullptr && current->role() == JobRole::kOwner;
   const bool is_owner = assigned != nullptr ? assigned->owner == services_.member : stays_owner;
-  if (is_owner && !suspended.contains(id)) return JobRole::kOwner;
+  if (is_owner && !suspended.contains(id) && context_.hold() == SqlHold::kNone) return JobRole::kOwner;
   if (!has_objects(id)) return JobRole::kNone;
   const bool is_standby = assigned != nullptr && std::ranges::count(assigned->standbys, services_.member) > 0;
   if (is_owner || (is_standby && (!evicted_until_.contains(id) || assigned->successor == services_.member)))

@@ -29,6 +29,7 @@ constexpr Duration kLoadCheckInterval = 250ms;
 constexpr Duration kListingRefreshTimeMax = 300ms;
 constexpr Duration kWriteRefreshTimeMax = 30s;
 constexpr Duration kFirstPlacementTimeMax = 30s;
+constexpr std::string_view kAdoptedRecoveryProperty = "recovery";
 
 // Does not quote the URL, which may be secret.
 std::string loopback_webhook_warning(const sql::Prepared& prepared) {
@@ -184,6 +185,34 @@ Task<Result<void>> SharedDeployment::commit(Objects next) {
   const Result<void> stored = co_await failover_.commit(std::move(next));
   if (!stored) isolated_revision_.reset();  // a failed attempt stops no job, so the next check may repeat it
   co_return stored;
+}
+
+// The catalog of a promoted standby names the nodes of the primary.
+Task<void> SharedDeployment::maintain(runtime::StopToken stopping) {
+  const Recovery* const last = last_recovery_with_state(context_.connectors.recoveries());
+  if (last == nullptr || last->mirror.empty() || context_.hold() != SqlHold::kNone || catalog().revision == 0) co_return;
+  const std::string id = last->id.text();
+  const auto has_adopted = [&](const CatalogState& state) {
+    const auto adopted = state.properties.find(kAdoptedRecoveryProperty);
+    return adopted != state.properties.end() && adopted->second == id;
+  };
+  if (has_adopted(catalog())) co_return;
+  const auto is_absent = [this](const std::string& node) {
+    return std::ranges::none_of(context_.options.membership->nodes,
+                                [&](BrokerId one) { return std::to_string(one.value()) == node; });
+  };
+  const auto adopt = [&](CatalogState& state) -> Result<bool> {
+    if (has_adopted(state) || state.objects_revision != revision()) return false;
+    state.properties[std::string(kAdoptedRecoveryProperty)] = id;
+    std::erase_if(state.properties, [&](const auto& one) { return is_file_member_property(one.first) && is_absent(one.second); });
+    for (auto& [number, record] : state.jobs) {
+      if (is_absent(record.preferred_member)) record.preferred_member.clear();
+    }
+    WEIR_CHECK(pin_local_objects(objects(), member(), state));
+    return true;
+  };
+  // The next call retries.
+  (void)co_await failover_.catalog().update(adopt, {context_.patience(kStartupLoadReadTimeMax).deadline, std::move(stopping)});
 }
 
 Task<void> SharedDeployment::refresh() { (void)co_await failover_.refresh(revision(), kListingRefreshTimeMax); }

@@ -21,6 +21,7 @@ class SharedDeployment final : public Deployment {
   Task<Result<void>> apply(DdlChange change) override;
   Task<Result<void>> end(StatementResult* last) override;
   Task<Result<void>> commit(Objects next) override;
+  Task<void> maintain(runtime::StopToken stopping) override;
   Task<void> restart(uint64_t job) override { co_return failover_.scheduler().restart(job); }
   uint64_t revision() const override { return failover_.revision(); }
   Task<void> refresh() override;

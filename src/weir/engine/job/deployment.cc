@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/base/sql_state.h"
+
 namespace weir::engine {
 
 template <typename Interface>
@@ -12,6 +14,15 @@ Interface* Current<Interface>::operator->() const {
 template class Current<DeploymentStatus>;
 template class Current<DeploymentReads>;
 template class Current<Deployment>;
+
+Result<void> Deployment::check_changeable() const {
+  if (context_.hold() == SqlHold::kNone) return {};
+  return fail(SqlState::kObjectNotInPrerequisiteState, "cannot change objects now: " + std::string(hold_text(context_.hold())));
+}
+
+Task<void> Deployment::update_hold() {
+  if (store_.update_hold()) co_await reconcile();
+}
 
 Task<Result<void>> Deployment::rename(RenamePlan* plan) {
   const Result<void> done = co_await store_renames(plan);

@@ -37,8 +37,8 @@ class Deployment : public DeploymentReads {
   virtual Task<void> begin() { co_return; }
   // For a file that is loaded at startup. Returns false if it is to be skipped, and may choose another unit.
   virtual Task<Result<bool>> accept_startup_file(std::string* /*unit*/, std::string_view /*sql*/) { co_return true; }
-  // Errors: kUnavailable while nothing may run or change.
-  virtual Result<void> check_changeable() const { return {}; }
+  // Errors: kUnavailable while nothing may run or change; 55000 while SQL is on hold.
+  virtual Result<void> check_changeable() const;
   // Whether every process that reads the objects knows version 4 of their file. Errors: kUnavailable if that is unknown.
   virtual Task<Result<bool>> supports_versions() { co_return true; }
   // Changes nothing but the results, so it is part of a dry run.
@@ -59,6 +59,8 @@ class Deployment : public DeploymentReads {
   virtual Task<void> restart(uint64_t job) = 0;
   // Pauses these objects and their readers in the same job, and resumes all others.
   Task<Result<void>> set_unauthorized(Unauthorized unauthorized);
+  // Stops or starts the jobs if the hold has changed.
+  virtual Task<void> update_hold();
   virtual Task<void> maintain(runtime::StopToken /*stopping*/) { co_return; }
 
   // Without the DDL lock.

@@ -175,6 +175,7 @@ void add_member(JobSpec& spec, const JobMember& member) {
     const Pause& pause = *member.entry->pause;
     spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});
   }
+  if (member.entry->has_lost_state && !member.is_previous) spec.lost_states.insert(name);
   if (member.entry->resume && !member.is_previous) spec.resumes.emplace(name, *member.entry->resume);
   for (const streams::SourceDefinition& source : member.dataflow->sources) add_once(spec.sources, source);
   for (const streams::ViewLayout& view : member.dataflow->views) {

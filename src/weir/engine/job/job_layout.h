@@ -29,6 +29,7 @@ struct JobSpec {
   std::vector<streams::ViewLayout> inputs;  // views of other jobs
   PauseReasons paused;                      // empty if the job runs
   streams::ResumeRequests resumes = {};
+  Names lost_states = {};  // the dataflows with ObjectEntry::has_lost_state
 };
 
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);

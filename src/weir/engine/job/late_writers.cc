@@ -25,6 +25,14 @@ void LateWriters::set_view_readers(const JobSpec& wanted) {
   }
 }
 
+std::vector<streams::TopicSink*> LateWriters::sinks() const {
+  std::vector<streams::TopicSink*> all;
+  for (const streams::LateRecords* const late : dataflows_) {
+    for (const std::unique_ptr<streams::TopicSink>& sink : late->sinks()) all.push_back(sink.get());
+  }
+  return all;
+}
+
 std::vector<streams::SinkWriter*> LateWriters::make_writers(EngineContext& context, streams::Job& job, const JobSpec& spec) {
   std::vector<streams::SinkWriter*> made;
   for (const streams::LateRecords* const late : dataflows_) {

@@ -25,6 +25,7 @@ class LateWriters {
   void add(const DataflowDefinition& reader, std::vector<std::unique_ptr<streams::Dataflow>>& dataflows);
   // Applies DataflowDefinition::traced_readers.
   void set_view_readers(const JobSpec& wanted);
+  std::vector<streams::TopicSink*> sinks() const;
   // Creates the writers, which the caller must run.
   std::vector<streams::SinkWriter*> make_writers(EngineContext& context, streams::Job& job, const JobSpec& spec);
   // Reports an error that keeps late records of `reader` from being written, unless `status` has a failure.

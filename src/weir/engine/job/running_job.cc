@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "weir/client/recoveries.h"
 #include "weir/connect/sink/connector_sink_writer.h"
+#include "weir/engine/job/job_recovery.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -120,7 +122,20 @@ Task<Result<std::shared_ptr<const streams::RetainedState>>> RunningJob::read_sta
   co_return co_await job_->read_state(std::move(member), {Deadline::never(), stop});
 }
 
+void RunningJob::follow_recoveries() {
+  const Recoveries& known = context_.connectors.recoveries();
+  for (connect::ConnectorSink* const sink : connector_sinks_) {
+    const auto resume = spec_.resumes.find(sink->name());
+    sink->set_recoveries(known, spec_.lost_states.contains(sink->name()), resume == spec_.resumes.end() ? 0 : resume->second.id);
+  }
+  std::vector<streams::TopicSink*> sinks = late_writers_.sinks();
+  sinks.insert(sinks.end(), sinks_.begin(), sinks_.end());
+  unstored_effects_ = engine::follow_recoveries(known, spec_, *job_, sinks);
+}
+
 void RunningJob::start() {
+  // A paused job stores nothing, but RESUME checks its positions.
+  if (is_open_ && (!is_paused() || is_follower_)) follow_recoveries();
   if (std::exchange(is_follower_, false) && is_open_ && is_paused()) job_->release_state();
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
@@ -154,6 +169,14 @@ void RunningJob::start() {
 
 Task<void> RunningJob::run_job(RunningJob* self) {
   const runtime::StopToken stop = self->stop_.token();
+  // The first epoch ends the comparison with the recovery, so its results are stored before.
+  if (!self->unstored_effects_.empty()) {
+    const client::Patience forever{Deadline::never(), stop};
+    const Result<void> stored =
+        co_await client::store_recovery_entries(self->context_.cluster, std::exchange(self->unstored_effects_, {}), forever);
+    if (stop.stop_requested()) co_return;
+    if (!stored) self->context_.env.log.warning("cannot update weir recovery status: {}", stored.error().describe());
+  }
   while (!self->inputs_.can_start()) {
     const Result<void> woken = co_await self->input_changes_.wait(self->context_.env.executor, Deadline::never(), stop);
     if (!woken) co_return;

@@ -132,6 +132,7 @@ class RunningJob {
 
  private:
   static Task<void> run_job(RunningJob* self);
+  void follow_recoveries();
   void on_published();
   void update_caught_up();
   // Lets a sink delete the rows that its result does not have. Returns false if unreadable records may be the reason.
@@ -158,6 +159,7 @@ class RunningJob {
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
   LateWriters late_writers_;
   std::optional<Error> failure_;  // the error that ended the job
+  TextMap unstored_effects_;
   Names caught_up_;
   Names incomplete_sinks_;  // those for which report_caught_up() must be repeated
   bool is_open_ = false;

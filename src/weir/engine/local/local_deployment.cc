@@ -51,6 +51,7 @@ Task<Warnings> flush_connector_sinks(EngineContext* context, const JobManager* j
 }  // namespace
 
 Task<Result<void>> LocalDeployment::start() {
+  store_.update_hold();
   Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
   store_.set_unauthorized(std::move(unauthorized));
   WEIR_CO_CHECK(co_await remove_unused_directories());
@@ -76,8 +77,12 @@ Task<void> LocalDeployment::stop() {
 }
 
 Result<void> LocalDeployment::check_changeable() const {
-  if (!is_stopped_) return {};
+  if (!is_stopped_) return Deployment::check_changeable();
   return fail(ErrorCode::kUnavailable, "cannot change the objects of this node now: " + store_.import_problem());
+}
+
+Task<void> LocalDeployment::update_hold() {
+  if (!is_stopped_) co_await Deployment::update_hold();
 }
 
 Task<Result<void>> LocalDeployment::apply(DdlChange change) {
@@ -100,6 +105,7 @@ Task<Result<void>> LocalDeployment::end(StatementResult* /*last*/) {
 }
 
 Task<void> LocalDeployment::maintain(runtime::StopToken stopping) {
+  if (is_stopped_) co_return;
   co_await sources_.reconcile();
   if (context_.env.executor.now() < next_publish_at_) co_return;
   const Result<void> published = co_await publish_names(kClaimTimeMax, std::move(stopping));
@@ -235,6 +241,11 @@ Task<void> LocalDeployment::reconcile() {
   JobIds changed = store_.take_changed_jobs();
   changed.merge(std::exchange(stopped_jobs_, {}));
   std::map<uint64_t, JobSpec> wanted = jobs_.desired_jobs(changed);
+  for (auto& [id, spec] : wanted) {
+    if (store_.hold_reason().empty()) break;
+    for (const DataflowDefinition& dataflow : spec.dataflows)
+      spec.paused.emplace(dataflow.name, PauseReason{Error(ErrorCode::kUnavailable, std::string(store_.hold_reason())), false});
+  }
   JobIds obsolete;
   for (const uint64_t id : changed) {
     RunningJob* const job = jobs_.find(id);

@@ -28,6 +28,7 @@ class LocalDeployment final : public Deployment {
   void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
 
   Result<void> check_changeable() const override;
+  Task<void> update_hold() override;
   Task<Result<void>> reserve_names(const ObjectsFile* next) override;
   Task<Result<void>> apply(DdlChange change) override;
   Task<Result<void>> end(StatementResult* last) override;

@@ -47,7 +47,6 @@ void visit_fields(auto& field, Recovery& recovery) {
   field("drill", recovery.is_drill);
   field("sql", recovery.has_sql_state);
   field("mirror", recovery.mirror);
-  field("next_job", recovery.next_job);
   field("topic", recovery.topics);
 }
 // NOLINTEND(misc-use-internal-linkage)
@@ -101,9 +100,13 @@ const Recovery* open_recovery(const Recoveries& known) {
   return !known.empty() && known.back().is_open ? &known.back() : nullptr;
 }
 
+const Recovery* last_recovery_with_state(const Recoveries& known) {
+  const auto found = std::ranges::find_if(known.rbegin(), known.rend(), &Recovery::has_sql_state);
+  return found == known.rend() ? nullptr : &*found;
+}
+
 Recovery inherited(Recovery recovery) {
   recovery.is_open = recovery.is_drill = false;
-  recovery.next_job = 0;
   recovery.objects.clear();
   return recovery;
 }

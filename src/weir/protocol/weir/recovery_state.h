@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "weir/base/field_text.h"
@@ -35,6 +36,11 @@ struct TopicFork {
   Uuid original_id = {};                       // equals `id`, unless a restore has replaced it
   bool is_emptied = false;                     // the recovery could not bring back its records
   std::vector<PartitionFork> partitions = {};  // by index; one that only the original has forks at 0
+
+  PartitionFork at(PartitionIndex partition) const {
+    return std::cmp_less(partition.value(), partitions.size()) ? partitions[static_cast<size_t>(partition.value())]
+                                                               : PartitionFork();
+  }
   friend bool operator==(const TopicFork&, const TopicFork&) = default;
 };
 
@@ -75,7 +81,6 @@ struct Recovery {
   bool is_drill = false;       // it stays open
   bool has_sql_state = false;  // the state of SQL objects was written by the original
   std::string mirror = {};     // of a promotion
-  uint64_t next_job = 0;       // the SQL jobs with lower numbers have lost their state in it
   std::vector<TopicFork> topics = {};
   std::vector<ObjectEffects> objects = {};
 
@@ -87,6 +92,8 @@ struct Recovery {
 using Recoveries = std::vector<Recovery>;  // oldest first
 
 int64_t next_recovery_number(const Recoveries& known);
+// The newest that has brought SQL state from the original; null if there is none.
+const Recovery* last_recovery_with_state(const Recoveries& known);
 // The newest one if it is open; otherwise null.
 const Recovery* open_recovery(const Recoveries& known);
 // The form in which a mirror, a backup or a bucket passes an earlier recovery to another cluster: finished, with only its forks.

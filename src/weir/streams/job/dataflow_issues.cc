@@ -4,12 +4,14 @@
 
 #include "weir/base/endian.h"
 #include "weir/streams/job/unreadable_keys.h"
+#include "weir/streams/sink/outbox_rows.h"
 
 namespace weir::streams {
 namespace {
 
 constexpr size_t kStoredReasonBytesMax = 400;
 constexpr std::string_view kResumedRequestKey = "resumed";
+constexpr std::string_view kFollowedRecoveryKey = "recovery";
 constexpr std::string_view kEditOffsetsKey = "edited";
 constexpr size_t kEditPositionBytes = sizeof(int32_t) + sizeof(int64_t);
 
@@ -102,6 +104,13 @@ bool DataflowIssues::has_resumed(int64_t request_id) const {
   const std::string row = std::to_string(request_id);
   return table_.find(kResumedRequestKey) == std::string_view(row);
 }
+
+int64_t DataflowIssues::followed_recovery() const {
+  const std::optional<std::string_view> row = table_.find(kFollowedRecoveryKey);
+  return row ? from_big_endian<int64_t>(*row) : 0;
+}
+
+void DataflowIssues::set_followed_recovery(int64_t number) { table_.put(kFollowedRecoveryKey, big_endian(number)); }
 
 void DataflowIssues::set_edit_offsets(const std::vector<EditOffset>& offsets) {
   std::string row;

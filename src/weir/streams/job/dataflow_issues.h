@@ -42,6 +42,9 @@ class DataflowIssues {
   void set_resumed(int64_t request_id);
   // Whether the ResumeRequest with this ID was applied.
   bool has_resumed(int64_t request_id) const;
+  // The Recovery::number of the last recovery that the dataflow has followed; 0 if none.
+  int64_t followed_recovery() const;
+  void set_followed_recovery(int64_t number);
 
   // Where the last edit that applied only from then on took effect.
   void set_edit_offsets(const std::vector<EditOffset>& offsets);

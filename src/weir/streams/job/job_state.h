@@ -1,5 +1,5 @@
 // The private state of a Job. job.cc implements opening and status; job_run.cc implements the main loop;
-// retained_state.cc and state_transfer.cc move tables between jobs.
+// job_recovery.cc follows recoveries; retained_state.cc and state_transfer.cc move tables between jobs.
 #pragma once
 
 #include <memory>
@@ -76,6 +76,8 @@ struct Job::State final : PartStore {
   // has the positions, the gaps and the IDs of the requests.
   Task<void> apply_resume_requests(runtime::StopToken stop);
   void report_gap(const SourceFeed::PassedGap& gap);
+  // Makes positions that were stored on another cluster valid here.
+  void move_to_forks(const Recovery& recovery);
   // Runs one epoch: reads records, computes and publishes the results, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> read_records(runtime::StopToken stop);

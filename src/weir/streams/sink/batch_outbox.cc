@@ -69,6 +69,7 @@ void BatchOutbox::begin(uint64_t epoch) {
   sequences_.assign(writer_->ends.size(), 0);
   const bool is_other_topic = topic() != writer_->topic;
   metadata_.put(kSinkTopicNote, uuid_bytes(writer_->topic));
+  if (metadata_.find(kForeignProducerNote)) metadata_.erase(kForeignProducerNote);
   for (size_t i = 0; i < writer_->ends.size(); ++i) update_safe_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
   reassign_sequences(is_other_topic);
 }

@@ -143,6 +143,10 @@ Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
                            (outbox_.topic() != topic->id || std::ranges::any_of(outbox_.next(), lacks_partition));
   if (is_replaced) WEIR_CO_CHECK(co_await open(patience()));
   if (!planted_blind_) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
+  if (sink_.output_notes().has_foreign_producer()) {
+    WEIR_CO_CHECK(co_await open(patience()));
+    while (sink_.output_notes().has_foreign_producer()) WEIR_CO_CHECK(co_await monitor_.wait(&outbox_.wakeups(), stop));
+  }
   if (planted_blind_ && !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
   for (;;) {
     PendingBatches pending_batches = outbox_.next();

@@ -12,6 +12,8 @@ namespace weir::streams {
 
 inline constexpr std::string_view kSinkTopicNote = "topic";    // of a BatchOutbox: the ID of the topic
 inline constexpr std::string_view kSinkWriterNote = "writer";  // of a TxnOutbox: the IDs of the writer and of the topic
+// Of a BatchOutbox, until it has a new writer; see OutputNotes::has_foreign_producer().
+inline constexpr std::string_view kForeignProducerNote = "foreign producer";
 // Followed by a partition: an offset above all acknowledged records of the sink, and not above any other.
 inline constexpr char kSafeOffsetNotePrefix = 'p';
 

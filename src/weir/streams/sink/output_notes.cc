@@ -1,5 +1,6 @@
 #include "weir/streams/sink/output_notes.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -86,6 +87,24 @@ RowIssue OutputNotes::accepted_losses() const {
   }
   return issue;
 }
+
+std::vector<RecoveryEffect> OutputNotes::move_to_fork(const TopicFork& fork) {
+  std::vector<RecoveryEffect> losses;
+  for (const auto& [partition, position] : all_acknowledged(fork.id)) {
+    const Offset at = fork.at(partition).offset;
+    if (position.next > at) losses.push_back({RecoveryEffect::Kind::kLacksOutput, fork.name, partition, at, position.next});
+    set_acknowledged(fork.id, partition, {position.next, kNoLeaderEpoch});
+  }
+  for (const PartitionIndex partition : noted_partitions(notes_, kSafeOffsetNotePrefix)) {
+    const Offset safe(from_big_endian<int64_t>(*notes_.find(safe_offset_note(partition))));
+    set_safe_offset(partition, std::min(safe, fork.at(partition).offset));
+  }
+  if (!losses.empty()) accept_loss("a promotion has lost its last records; see weir recovery status", fork.id);
+  if (notes_.find(kSinkTopicNote)) put(kForeignProducerNote, "1");
+  return losses;
+}
+
+bool OutputNotes::has_foreign_producer() const { return notes_.find(kForeignProducerNote).has_value(); }
 
 bool OutputNotes::has_resumed(int64_t request_id) const {
   const std::string row = big_endian(request_id);

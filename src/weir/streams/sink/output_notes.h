@@ -5,7 +5,9 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/streams/job/dataflow_status.h"
 #include "weir/streams/source/topic_progress.h"
 #include "weir/streams/state/table.h"
@@ -33,6 +35,11 @@ class OutputNotes {
   bool is_accepted_topic(Uuid topic) const;
   // The accepted losses; the count may be zero.
   RowIssue accepted_losses() const;
+
+  // Makes the notes that another cluster has stored valid here, and accepts the loss of records beyond the fork.
+  std::vector<RecoveryEffect> move_to_fork(const TopicFork& fork);
+  // Whether the batches in flight have a producer ID of that cluster, which may belong to another producer here.
+  bool has_foreign_producer() const;
 
   bool has_resumed(int64_t request_id) const;
   void set_resumed(int64_t request_id);

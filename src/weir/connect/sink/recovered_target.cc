@@ -1,0 +1,116 @@
+#include "weir/connect/sink/recovered_target.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/connect/sink/target_history.h"
+
+namespace weir::connect {
+namespace {
+
+using Effects = std::vector<RecoveryEffect>;
+
+constexpr std::string_view kReplaceTargetAdvice = "to replace the rows of the target, drop the sink and create it again";
+
+RecoveredTarget stopped_at_target(std::string reason) {
+  return {fail(SqlState::kObjectNotInPrerequisiteState, std::move(reason)), Effects{{.kind = RecoveryEffect::Kind::kStopped}}};
+}
+
+RecoveredTarget stopped_while_open(const Recovery& open) {
+  return stopped_at_target(
+      open.is_drill ? "the target belongs to the original cluster, and this one is a drill"
+                    : "the target has a newer commit of the original cluster, which may still run. If it is gone, run weir "
+                      "recovery finish, and then ALTER SINK ... RESUME");
+}
+
+// Translates the offsets of the target to this cluster.
+Result<Effects> follow_target_offsets(const Recoveries& known, const std::vector<Uuid>& topics, SinkTarget& target) {
+  TargetPosition position = TargetPosition::parse(target.progress.offsets);
+  const std::optional<SourceOffsets::Followed> followed = position.offsets.follow(known);
+  if (!followed && std::ranges::any_of(topics, [&](Uuid topic) { return position.offsets.has_topic(topic); })) {
+    return fail(SqlState::kObjectNotInPrerequisiteState,
+                "the target was last written by a cluster that has taken over from this one, so its offsets refer to other "
+                "records; fail back first");
+  }
+  if (followed && !followed->untranslated.empty()) {
+    return fail(
+        SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("the target has rows of topic \"{}\" that would be repeated, because a restore has renumbered its records",
+                    followed->untranslated));
+  }
+  if (!position.offsets.text().empty()) target.progress.offsets = position.text();
+  return followed ? followed->lost : Effects();
+}
+
+RecoveredTarget recover_new_sink(const Recoveries& known, const std::vector<Uuid>& topics, ConnectorSink& sink,
+                                 SinkTarget& target) {
+  CommitOutbox& outbox = sink.outbox();
+  // Only a statement that creates or replaces the sink may remove the rows of the target, which can be their last copy.
+  const bool keeps_rows = sink.has_lost_state() && (!target.progress.id.empty() || target.replaces_rows);
+  if (const Recovery* const open = open_recovery(known); keeps_rows && open != nullptr) return stopped_while_open(*open);
+  if (keeps_rows) target.replaces_rows = false;
+  if (outbox.resumes(target)) {
+    const Result<Effects> lost = follow_target_offsets(known, topics, target);
+    if (lost) return {{}, lost->empty() ? std::nullopt : std::optional(*lost)};
+    return stopped_at_target(
+        fmt::format("{}. To replace its rows, create the sink with existing_rows = 'delete', or for a lake "
+                    "with if_exists = 'replace'",
+                    lost.error().message()));
+  }
+  if (!keeps_rows) return {};
+  if (!outbox.rows().key || outbox.rows().can_resume)
+    return stopped_at_target(
+        fmt::format("the sink has lost its state, and would repeat the rows of its target; {}", kReplaceTargetAdvice));
+  outbox.take_over(target, std::nullopt);
+  return {{}, Effects{{.kind = RecoveryEffect::Kind::kKeepsRows}}};
+}
+
+// An offset among renumbered records is dropped, because the job continues exactly at its own, translated position.
+void follow_own_offsets(const Recoveries& known, CommitOutbox& outbox) {
+  outbox.follow_offsets([&](const std::string& text) {
+    SourceOffsets offsets = TargetPosition::parse(text).offsets;
+    (void)offsets.follow(known);
+    return offsets.text();
+  });
+}
+
+// Nullopt if the offsets of the target do not show which rows it has.
+std::optional<Effects> take_over_exactly(const Recoveries& known, const std::vector<Uuid>& topics, CommitOutbox& outbox,
+                                         SinkTarget target) {
+  if (!outbox.rows().can_resume || target.progress.offsets.empty() || outbox.has_held_offsets()) return std::nullopt;
+  SourceOffsets own = TargetPosition::parse(outbox.offsets()).offsets;
+  (void)own.follow(known);
+  Result<Effects> lost = follow_target_offsets(known, topics, target);
+  if (!lost || !TargetPosition::parse(target.progress.offsets).offsets.covers(own)) return std::nullopt;
+  outbox.take_over(target, target.progress.offsets);
+  return std::move(*lost);
+}
+
+}  // namespace
+
+RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>& topics, ConnectorSink& sink,
+                               SinkTarget& target) {
+  CommitOutbox& outbox = sink.outbox();
+  if (!outbox.has_base()) return recover_new_sink(known, topics, sink, target);
+  if (!outbox.is_recovered()) return {};
+  if (!outbox.is_behind(target)) {
+    follow_own_offsets(known, outbox);
+    return {};
+  }
+  if (const Recovery* const open = open_recovery(known)) return stopped_while_open(*open);
+  if (std::optional<Effects> lost = take_over_exactly(known, topics, outbox, target)) return {{}, std::move(lost)};
+  constexpr int64_t kUsPerMs = 1000;
+  if (sink.resumed_at_us() / kUsPerMs < last_recovery_with_state(known)->began_at) {
+    return stopped_at_target(fmt::format(
+        "the target has a newer commit of the original cluster. ALTER SINK ... RESUME continues, and keeps its rows; {}",
+        kReplaceTargetAdvice));
+  }
+  follow_own_offsets(known, outbox);
+  outbox.take_over(target, std::nullopt);
+  return {{}, Effects{{.kind = RecoveryEffect::Kind::kKeepsRows}}};
+}
+
+}  // namespace weir::connect

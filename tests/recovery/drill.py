@@ -1,0 +1,247 @@
+"""The recovery drill: each way of recovery, with choices that a seed makes. WEIR_TEST_SEEDS=N or N-M replays seeds."""
+
+import json
+import os
+import random
+import shutil
+import signal
+import subprocess
+from pathlib import Path
+
+from pipeline import CONNECTOR_SINKS, TOPIC_SINKS, Pipeline, Verdict, recoveries, run
+from support.cluster import Cluster, ClusterTest, retry
+from support.node import temporary_directory
+
+OUTPUTS = (*TOPIC_SINKS, "warehouse", "lake", "paid")
+SMALL = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "weir.sql.state=topics")
+# The partition directories that can be behind the others on a standby.
+LAGGING = {"records": ["orders-*"], "outputs": ["invoices-*", "receipts-*"], "state": ["__weir_sql_job*"]}
+RESUMES = [*(f"ALTER SINK {name} RESUME" for name in CONNECTOR_SINKS), "ALTER SOURCE shop RESUME"]
+
+
+def seeds(default):
+    first, _, last = (os.environ.get("WEIR_TEST_SEEDS") or default).partition("-")
+    return range(int(first), int(last or first) + 1)
+
+
+def stop_all(weir, how):
+    for node in weir.running():
+        node.process.send_signal(how)
+    for node in weir.running():
+        node.kill() if how == signal.SIGKILL else node.stop(how)
+
+
+class Drill(ClusterTest):
+    def prepare(self, seed, nodes, *overrides, topic_options=()):
+        self.random, self.nodes = random.Random(seed), nodes
+        self.pipeline = Pipeline(self)
+        self.overrides = (*SMALL, *overrides)
+        self.primary = self.start_cluster(nodes, *self.overrides)
+        self.pipeline.deploy(self.primary, *topic_options)
+        self.order(self.primary)
+        for _ in range(self.random.choice((0, 0, 1, 2))):  # each raises the leader epochs
+            self.primary[0].restart(signal.SIGTERM)
+            self.order(self.primary)
+
+    def order(self, weir):
+        """Returns the new orders when all targets have them."""
+        new = self.pipeline.order(weir, self.random.randint(6, 20))
+        self.pipeline.wait_until_current(weir, new)
+        return new
+
+    def judge(self, weir, verdict, in_doubt, outputs=OUTPUTS):
+        new = self.pipeline.order(weir, 30)
+        for name in outputs:
+            verdict.check_output(name, new, in_doubt)
+        verdict.check_views(new)
+        verdict.check_source()
+
+    def wait_for_copy(self, source, target):
+        """The jobs of the source release their logs, so that these have an end."""
+        self.hold(source)
+        retry(lambda: self.ends(target) == self.ends(source), what="the copy")
+        run(source, "config", "set", "broker", "", "weir.sql.hold=false")
+
+    def hold(self, weir):
+        run(weir, "config", "set", "broker", "", "weir.sql.hold=true")
+        for node in weir.running():
+            retry(lambda node=node: "on hold" in node.psql("SELECT * FROM total").stderr, what="the hold")
+
+    def ends(self, weir):
+        copied = "NOT starts_with(topic, '__') OR starts_with(topic, '__weir_sql_job')"
+        return weir.live().query(f"SELECT topic, partition, end_offset FROM weir.partitions WHERE {copied} ORDER BY 1, 2")
+
+    def promote_cleanly(self, source, target, name):
+        self.hold(source)
+        run(target, "mirror", "promote", name)
+        self.judge(target, Verdict(self.pipeline, target), set())
+        self.assertEqual(recoveries(target)[-1]["effects"], [])
+        self.assertEqual(self.pipeline.postgres.query("SELECT count(*) FROM pg_replication_slots"), ["1"])
+        self.assertEqual(target.live().query("SELECT count(*) FROM customers"), ["5"])
+
+    def clean_promotion(self, seed, nodes, fails_back):
+        self.prepare(seed, nodes)
+        run(self.primary, "topic", "delete-records", "orders", "--before", "end")  # only the views have this history now
+        standby = self.start_cluster(nodes, *self.overrides)
+        run(standby, "mirror", "create", "primary", "--from", self.primary.live().bootstrap, "--sql")
+        self.order(self.primary)
+        retry(
+            lambda: standby.live().query("SELECT orders FROM total"), [str(len(self.pipeline.places))], what="the standby's view"
+        )
+        self.assertIn("on hold", standby.live().psql("DROP SINK invoices").stderr)
+        self.pipeline.order(self.primary, 10)  # the hold may come at any point of their way
+        self.promote_cleanly(self.primary, standby, "primary")
+        if fails_back:
+            self.fail_back(standby)
+
+    def fail_back(self, standby):
+        saved = Path(self.enterContext(temporary_directory()), "truncated")
+        run(
+            self.primary,
+            "mirror",
+            "create",
+            "back",
+            "--from",
+            standby.live().bootstrap,
+            "--sql",
+            "--truncate",
+            "--backup-dir",
+            saved,
+        )
+        run(self.primary, "config", "set", "broker", "", "--reset", "weir.sql.hold")
+        for node in self.primary.members:
+            if "weir.sql.hold=true" in node.overrides:
+                node.overrides.remove("weir.sql.hold=true")
+                node.restart(signal.SIGTERM)
+        before = {name: self.pipeline.output(standby, name) for name in OUTPUTS}
+        total = int(standby.live().query("SELECT orders FROM total")[0])
+        self.hold(standby)
+        run(self.primary, "mirror", "promote", "back")
+        new = self.pipeline.order(self.primary, 10)
+        for name, counts in before.items():
+            counts.update(new)
+            retry(lambda name=name: self.pipeline.output(self.primary, name), counts, what=f"{name} after the failback")
+        retry(lambda: self.primary.live().query("SELECT orders FROM total"), [str(total + len(new))])
+        retry(lambda: self.primary.live().query("SELECT count(*) FROM shop.stock"), [str(len(self.pipeline.places))])
+        self.assertEqual(recoveries(self.primary)[-1]["effects"], [])
+
+    def forced_promotion(self, seed, nodes, lagging, fails_back):
+        self.prepare(seed, nodes)
+        standby = self.start_cluster(nodes, *self.overrides)
+        run(standby, "mirror", "create", "primary", "--from", self.primary.live().bootstrap, "--sql")
+        self.wait_for_copy(self.primary, standby)
+        saved = self.save_partitions(standby, [pattern for name in lagging for pattern in LAGGING[name]])
+        in_doubt = self.order(self.primary)
+        self.wait_for_copy(self.primary, standby)
+        stop_all(standby, signal.SIGTERM)
+        in_doubt |= self.order(self.primary)
+        stop_all(self.primary, signal.SIGKILL)
+        for path, copy in saved.items():
+            shutil.rmtree(path)
+            copy.rename(path)
+        standby.start()
+        run(standby, "mirror", "promote", "primary", "--force")
+        verdict = Verdict(self.pipeline, standby)
+        verdict.resume_stopped_sinks()
+        self.judge(standby, verdict, in_doubt)
+        if fails_back:
+            for node in self.primary.members:
+                node.overrides.append("weir.sql.hold=true")
+            self.primary.start()
+            self.fail_back(standby)
+
+    def save_partitions(self, weir, patterns):
+        """Putting these copies back makes their partitions lag."""
+        stop_all(weir, signal.SIGTERM)
+        paths = [path for node in weir.members for pattern in patterns for path in (node.work / "data/log").glob(pattern)]
+        self.assertEqual(bool(paths), bool(patterns))
+        saved = {path: Path(shutil.copytree(path, path.parents[2] / "saved" / path.name)) for path in paths}
+        weir.start()
+        return saved
+
+    def offline(self, node, *words):
+        done = subprocess.run(
+            [node.weir, *words, "--data-dir", node.work / "data"], capture_output=True, text=True, env=node.environment
+        )
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def check_original_undisturbed(self):
+        """The original continues, and its targets have each order once."""
+        self.order(self.primary)
+        for name in OUTPUTS:
+            self.assertEqual(set(self.pipeline.output(self.primary, name).values()), {1}, name)
+
+    def backup(self, seed, nodes):
+        self.prepare(seed, nodes)
+        directory = Path(self.enterContext(temporary_directory()), "backup")
+        run(self.primary, "backup", "--to", directory)
+        in_doubt = self.order(self.primary)
+        restored = self.start_cluster(nodes, *self.overrides)
+        run(restored, "restore", directory)
+        restored.live().query("ALTER SINK warehouse RESUME")
+        retry(lambda: restored.live().objects()["warehouse"]["connector"]["state"], "failed", what="the sink to refuse")
+        self.check_original_undisturbed()
+        stop_all(self.primary, signal.SIGKILL)
+        run(restored, "recovery", "finish")
+        verdict = Verdict(self.pipeline, restored)
+        restored.live().query(*RESUMES, "ALTER ALERT paid RESUME")
+        self.judge(restored, verdict, in_doubt | verdict.lost)
+
+    def snapshot(self, seed):
+        """The copy runs beside the original, which needs other addresses and so a single node."""
+        self.prepare(seed, 1)
+        copy = self.manage(Cluster(self.overrides))
+        self.primary[0].pause()
+        shutil.copytree(self.primary[0].work / "data", copy.add().work / "data", ignore=shutil.ignore_patterns(".s.*", "*.sock"))
+        self.primary[0].resume()
+        in_doubt = set(range(len(self.pipeline.places))) | self.order(self.primary)
+        self.offline(copy[0], "recovery", "begin")
+        before = self.pipeline.outside()
+        copy.start()
+        retry(lambda: recoveries(copy))
+        self.assertIn("on hold", retry(lambda: copy.live().psql("SELECT * FROM total").stderr))
+        self.assertEqual(self.pipeline.outside(), before)
+        self.check_original_undisturbed()
+        stop_all(self.primary, signal.SIGKILL)
+        run(copy, "recovery", "finish")
+        verdict = Verdict(self.pipeline, copy)
+        verdict.resume_stopped_sinks()
+        self.judge(copy, verdict, in_doubt | verdict.lost)
+
+    def bucket(self, seed, nodes):
+        bucket = Path(self.enterContext(temporary_directory()))
+        tier = (f"weir.tier.url=file://{bucket}", "remote.log.manager.task.interval.ms=100", "weir.tier.roll.ms=100")
+        self.prepare(seed, nodes, *tier, topic_options=("--config", "remote.storage.enable=true"))
+        restored = self.manage(Cluster(self.overrides))
+        check = [restored.add().weir, "tier", "check", f"file://{bucket}", "--json"]
+
+        def saved_at():
+            return json.loads(subprocess.run(check, capture_output=True, text=True).stdout or "{}").get("sql_saved_ms", 0)
+
+        for _ in range(2):
+            before = saved_at()
+            retry(lambda before=before: saved_at() > before, what="the cluster object")
+        self.order(self.primary)
+        stop_all(self.primary, signal.SIGKILL)
+        balances = self.pipeline.balances()
+        self.offline(restored[0], "tier", "restore", f"file://{bucket}")
+        restored.start()
+        verdict = Verdict(self.pipeline, restored)
+        retry(lambda: restored.live().query(*RESUMES, "ALTER SINK invoices RESUME") == [])
+        retry(lambda: [one["effect"] for one in verdict.effects("balances")], ["keeps_rows"])
+        self.assertEqual(len(self.pipeline.balances()), len(balances))
+        self.judge(restored, verdict, verdict.old, outputs=("invoices", "warehouse", "lake"))
+
+    def run_seed(self, seed):
+        choose = random.Random(seed)
+        nodes, fails_back = choose.choice((1, 1, 3)), choose.random() < 0.3
+        lagging = [name for name in LAGGING if choose.random() < 0.4]
+        ways = (
+            lambda: self.clean_promotion(seed, nodes, fails_back),
+            lambda: self.forced_promotion(seed, nodes, lagging, fails_back),
+            lambda: self.backup(seed, nodes),
+            lambda: self.forced_promotion(seed, nodes, lagging, fails_back),
+            lambda: self.snapshot(seed),
+            lambda: self.bucket(seed, nodes),
+        )
+        ways[seed % len(ways)]()

@@ -1,0 +1,166 @@
+"""A pipeline with every kind of SQL object, its outside targets, and a judge that reads only those and `weir recovery status`."""
+
+import collections
+import json
+import re
+from pathlib import Path
+
+from streaming.alert_receiver import Receiver
+from support.cluster import retry
+from support.node import temporary_directory
+from support.pins import require_pinned
+from support.postgres import running_postgres
+
+require_pinned("pyarrow")
+
+PARTITIONS = 2
+CUSTOMERS = 5
+TOPIC_SINKS = ("invoices", "receipts")
+CONNECTOR_SINKS = ("warehouse", "lake", "balances")
+
+
+def run(weir, *words):
+    """`weir` is a Cluster, also for a single node."""
+    return weir.live().command(*map(str, words))
+
+
+def recoveries(weir):
+    return [json.loads(line) for line in run(weir, "recovery", "status", "--json").splitlines()]
+
+
+class Pipeline:
+    """Order number n has one record. `places` has its partition and offset in the cluster that it was written to."""
+
+    def __init__(self, test):
+        self.test = test
+        self.postgres = test.show_log_on_failure(test.enterContext(running_postgres()))
+        self.receiver = test.enterContext(Receiver())
+        self.lake = Path(test.enterContext(temporary_directory())).resolve()
+        self.places = []
+        self.ends = [0] * PARTITIONS
+        self.postgres.query("CREATE TABLE stock (n int PRIMARY KEY)")
+
+    def deploy(self, weir, *topic_options):
+        run(weir, "topic", "create", "orders", "--partitions", PARTITIONS, *topic_options)
+        target = f"connector = 'postgres', url = '{self.postgres.url()}'"
+        for statements in (
+            f"""CREATE SOURCE orders (n int) WITH (topic = 'orders');
+            CREATE SOURCE shop WITH ({target}, tables = 'stock');
+            CREATE TABLE customers (id int PRIMARY KEY);
+            CREATE MATERIALIZED VIEW counts AS SELECT n % {CUSTOMERS} AS id, count(*) AS orders FROM orders GROUP BY 1""",
+            "CREATE MATERIALIZED VIEW total AS SELECT sum(orders) AS orders FROM counts",
+            "CREATE SINK invoices AS SELECT n FROM orders",
+            "CREATE SINK receipts AS SELECT n FROM orders WITH (transactional = true)",
+            f"CREATE SINK warehouse AS SELECT n FROM orders WITH ({target}, table = 'orders')",
+            f"CREATE SINK balances FROM counts WITH ({target}, table = 'balances')",
+            f"""CREATE SINK lake AS SELECT n FROM orders
+                WITH (connector = 'lake', url = 'file://{self.lake}/orders', commit_interval = '100 ms')""",
+            f"""CREATE ALERT paid AS SELECT n FROM orders
+                NOTIFY webhook(url => '{self.receiver.url}/', body => '{{"n": {{{{n}}}}}}')""",
+            f"INSERT INTO customers SELECT * FROM generate_series(1, {CUSTOMERS})",
+        ):
+            weir.live().query(statements)
+
+    def order(self, weir, count):
+        """Produces the next orders, adds them to the captured table, and returns their numbers."""
+        numbers = range(len(self.places), len(self.places) + count)
+        for n in numbers:
+            self.places.append((n % PARTITIONS, self.ends[n % PARTITIONS]))
+            self.ends[n % PARTITIONS] += 1
+        weir.live().produce("orders", [{"partition": n % PARTITIONS, "value": {"n": n}} for n in numbers])
+        self.postgres.query(f"INSERT INTO stock SELECT * FROM generate_series({numbers[0]}, {numbers[-1]})")
+        return set(numbers)
+
+    def lake_rows(self):
+        import pyarrow.parquet
+
+        metadata = self.lake / "orders/metadata"
+        version = (metadata / "version-hint.text").read_text()
+        snapshots = json.loads((metadata / f"v{version}.metadata.json").read_text()).get("snapshots", [])
+
+        def paths(url, suffix):
+            return re.findall(rf"file://(/[\w/-]+\.{suffix})", Path(url.removeprefix("file://")).read_text("latin-1"))
+
+        manifests = paths(snapshots[-1]["manifest-list"], "avro") if snapshots else []
+        files = [file for manifest in manifests for file in paths(manifest, "parquet")]
+        return [n for file in files for n in pyarrow.parquet.read_table(file)["n"].to_pylist()]
+
+    def output(self, weir, name):
+        """How often the target of an object has each order."""
+        if name in TOPIC_SINKS:
+            return collections.Counter(json.loads(value)["n"] for _, value in weir.live().sink_records(name))
+        if name == "paid":
+            return collections.Counter(body["n"] for _, _, body in self.receiver.requests)
+        return collections.Counter(self.lake_rows() if name == "lake" else map(int, self.postgres.query("SELECT n FROM orders")))
+
+    def outside(self):
+        """All that a recovery must not change while it is open."""
+        slots = self.postgres.query("SELECT slot_name FROM pg_replication_slots WHERE active ORDER BY 1")
+        return [*(self.output(None, name) for name in ("warehouse", "lake", "paid")), self.balances(), slots]
+
+    def balances(self):
+        return self.postgres.query("SELECT id, orders FROM balances ORDER BY id")
+
+    def wait_for(self, weir, orders, names=(*TOPIC_SINKS, "warehouse", "lake", "paid")):
+        for name in names:
+            retry(lambda name=name: orders - self.output(weir, name).keys(), set(), what=f"the orders to reach {name}")
+
+    def wait_until_current(self, weir, orders):
+        self.wait_for(weir, orders)
+        retry(self.balances, weir.live().query("REFRESH MATERIALIZED VIEW counts", "SELECT * FROM counts ORDER BY id"))
+        retry(lambda: weir.live().query("SELECT count(*) FROM shop.stock"), [str(len(self.places))])
+
+
+class Verdict:
+    """What the last recovery of `weir` has listed. Create it before new orders are produced."""
+
+    def __init__(self, pipeline, weir):
+        self.pipeline, self.weir, self.test = pipeline, weir, pipeline.test
+        forks = retry(lambda: recoveries(weir))[-1]["forks"]
+        pipeline.ends = [fork["offset"] for fork in forks if fork["topic"] == "orders"]
+        self.old = set(range(len(pipeline.places)))
+        self.lost = {n for n in self.old if pipeline.places[n][1] >= pipeline.ends[pipeline.places[n][0]]}
+
+    def effects(self, name):
+        return [effect for effect in recoveries(self.weir)[-1]["effects"] if effect["object"] == name]
+
+    def listed(self, name, kind):
+        """The old orders within the ranges of an effect."""
+        ranges = [one for one in self.effects(name) if one["effect"] == kind and one.get("topic") == "orders"]
+        places = {(one["partition"], offset) for one in ranges for offset in range(one["first_offset"], one["end_offset"])}
+        return {n for n in self.old if self.pipeline.places[n] in places}
+
+    def check_output(self, name, new, in_doubt):
+        """`in_doubt` has the orders for which the test has injected a lag."""
+        self.pipeline.wait_for(self.weir, new, [name])
+        counts = self.pipeline.output(self.weir, name)
+        self.test.assertEqual({n: counts[n] for n in new if counts[n] != 1}, {}, f"new orders in {name}")
+        repeated, may_repeat = {n for n in self.old if counts[n] > 1}, self.listed(name, "may_repeat")
+        self.test.assertLessEqual(repeated, may_repeat, f"{name} has repeated orders that are not listed")
+        self.test.assertLessEqual(may_repeat | self.listed(name, "includes_lost"), in_doubt, f"a range of {name} is too wide")
+        missing = {n for n in self.old if counts[n] == 0}
+        if name not in TOPIC_SINKS:
+            return self.test.assertEqual(missing, set(), f"{name} has lost rows")
+        listed = sum(one["end_offset"] - one["first_offset"] for one in self.effects(name) if one["effect"] == "lacks_output")
+        self.test.assertLessEqual(len(missing - self.lost), listed, f"{name} lacks orders that are not listed")
+
+    def check_views(self, new):
+        expected = len(self.old - self.lost) + len(new) + len(self.listed("counts", "includes_lost"))
+        retry(lambda: self.weir.live().query("SELECT orders FROM total"), [str(expected)], what="the view of a view")
+        retry(self.pipeline.balances, self.weir.live().query("SELECT * FROM counts ORDER BY id"), what="the keyed sink")
+
+    def check_source(self):
+        count = [str(len(self.pipeline.places))]
+        retry(lambda: self.weir.live().query("SELECT count(*) FROM shop.stock"), count, what="the captured table")
+
+    def resume_stopped_sinks(self):
+        """As the manual says. A sink that can continue exactly must not need it."""
+
+        def is_decided():
+            connector = self.weir.live().objects()["balances"]["connector"]
+            is_listed = any(one["effect"] == "stopped" for one in self.effects("balances"))
+            return connector["state"] == "running" or (connector["state"] == "failed" and is_listed)
+
+        retry(is_decided, what="the keyed sink to compare its target")
+        if any(one["effect"] == "stopped" for one in self.effects("balances")):
+            self.weir.live().query("ALTER SINK balances RESUME")
