@@ -28,7 +28,8 @@ std::string position_choices(const ObjectEntry& entry) {
 }
 
 // The gaps in the topics that the object reads, directly or through views of its job.
-Task<Result<std::vector<streams::InputGap>>> find_input_gaps(ResumeContext context, const ObjectEntry* entry) {
+Task<Result<std::vector<streams::InputGap>>> find_input_gaps(ResumeContext context, const ObjectEntry* entry,
+                                                             std::optional<streams::ResumePosition> from) {
   std::vector<streams::InputGap> gaps;
   if (entry->previous) co_return gaps;  // its status has the positions of the previous version
   const std::vector<streams::SourceDefinition> sources = context.deployment.jobs().desired_jobs({entry->job})[entry->job].sources;
@@ -45,6 +46,9 @@ Task<Result<std::vector<streams::InputGap>>> find_input_gaps(ResumeContext conte
     if (std::ranges::any_of(gaps, [&](const streams::InputGap& known) { return known.topic.name == topic; })) continue;
     WEIR_CO_TRY(std::optional<streams::InputGap> gap,
                 co_await streams::find_input_gap(&context.engine.cluster, topic, stored.first, stored.second, patience));
+    if (!gap && from) {
+      WEIR_CO_TRY(gap, co_await streams::find_unreadable_gap(&context.engine.cluster, topic, stored.second, *from, patience));
+    }
     if (gap) gaps.push_back(std::move(*gap));
   }
   co_return gaps;
@@ -61,13 +65,25 @@ Result<void> check_plain_resume(const Objects& objects, const ObjectEntry& entry
   return {};
 }
 
+Task<Result<void>> check_position_in(ResumeContext context, const streams::InputGap* input, streams::ResumePosition from) {
+  const Result<streams::LogPositions> positions = co_await streams::resolve_resume_position(
+      &context.engine.cluster, input, std::move(from), context.engine.patience(kGapCheckTimeMax));
+  if (!positions) co_return fail(SqlState::kInvalidParameterValue, positions.error().message());
+  co_return Result<void>();
+}
+
 Task<Result<void>> check_resume_position(ResumeContext context, const std::vector<streams::InputGap>* gaps,
                                          streams::ResumePosition from) {
   if (gaps->empty()) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    "no topic that it reads directly has a gap, so FROM does not apply; use RESUME without FROM");
   }
-  if (from.kind != streams::ResumePosition::Kind::kOffsets) co_return Result<void>();
+  if (from.kind != streams::ResumePosition::Kind::kOffsets) {
+    for (const streams::InputGap& input : *gaps) {
+      if (input.is_unreadable) WEIR_CO_CHECK(co_await check_position_in(context, &input, from));
+    }
+    co_return Result<void>();
+  }
   const auto needs_position = [](const streams::InputGap& input) { return input.gap.needs_position(); };
   const auto replaced = std::ranges::count_if(*gaps, needs_position);
   if (gaps->size() > 1 && replaced != 1) {
@@ -75,17 +91,14 @@ Task<Result<void>> check_resume_position(ResumeContext context, const std::vecto
                    "FROM OFFSETS is ambiguous, because several topics have a gap; use EARLIEST, LATEST or TIMESTAMP");
   }
   const streams::InputGap& chosen = replaced == 1 ? *std::ranges::find_if(*gaps, needs_position) : gaps->front();
-  const Result<streams::LogPositions> positions = co_await streams::resolve_resume_position(
-      &context.engine.cluster, &chosen, std::move(from), context.engine.patience(kGapCheckTimeMax));
-  if (!positions) co_return fail(SqlState::kInvalidParameterValue, positions.error().message());
-  co_return Result<void>();
+  co_return co_await check_position_in(context, &chosen, std::move(from));
 }
 
 // Returns the descriptions of the gaps that the statement passes.
 Task<Result<std::vector<std::string>>> check_resume(ResumeContext context, const ObjectEntry* entry,
                                                     const sql::SetPaused* statement) {
   std::vector<std::string> descriptions;
-  Result<std::vector<streams::InputGap>> gaps = co_await find_input_gaps(context, entry);
+  Result<std::vector<streams::InputGap>> gaps = co_await find_input_gaps(context, entry, statement->from);
   if (!gaps && statement->from) co_return fail(gaps.error());
   if (!gaps) co_return descriptions;  // the job checks again
   const Objects& objects = context.deployment.objects();

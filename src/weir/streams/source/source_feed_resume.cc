@@ -27,7 +27,7 @@ Task<Result<std::optional<SourceFeed::PassedGap>>> find_way_past_gap(client::Clu
                                                                      std::optional<ResumePosition> from,
                                                                      client::Patience patience) {
   using PassedGap = SourceFeed::PassedGap;
-  if (input->gap.needs_position() && !from) co_return std::optional<PassedGap>();
+  if ((input->gap.needs_position() || input->is_unreadable) && !from) co_return std::optional<PassedGap>();
   PassedGap passed{.sources = {},
                    .topic = input->topic.id,
                    .partition_count = input->topic.partition_count,
@@ -38,7 +38,10 @@ Task<Result<std::optional<SourceFeed::PassedGap>>> find_way_past_gap(client::Clu
     if (!chosen && chosen.error().code() == ErrorCode::kInvalidArgument) co_return std::optional<PassedGap>();
     if (!chosen) co_return fail(chosen.error());
     passed.next = std::move(*chosen);
-    passed.description += "; resumed from " + resume_position_text(*from);
+    if (input->is_unreadable)
+      passed.description = describe_unreadable_gap(*input, passed.next);
+    else
+      passed.description += "; resumed from " + resume_position_text(*from);
   }
   co_return std::optional(std::move(passed));
 }
@@ -56,7 +59,9 @@ Task<Result<std::vector<SourceFeed::PassedGap>>> SourceFeed::pass_gaps(std::opti
     LogPositions positions;
     for (const auto& [partition, at] : topic->partitions) positions[partition] = at.taken;
     Result<std::optional<InputGap>> input =
-        co_await find_input_gap(&readers_.cluster(), topic->scan.topic, topic->scan.id, std::move(positions), patience);
+        co_await find_input_gap(&readers_.cluster(), topic->scan.topic, topic->scan.id, positions, patience);
+    if (input && !*input && from)
+      input = co_await find_unreadable_gap(&readers_.cluster(), topic->scan.topic, std::move(positions), *from, patience);
     if (!input) co_return failed(*topic, input.error());
     topic->start_error.reset();
     if (*input) inputs.emplace_back(topic.get(), std::move(**input));

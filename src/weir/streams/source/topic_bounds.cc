@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
+#include "weir/client/consumer.h"
 #include "weir/client/epoch_ends.h"
 
 namespace weir::streams {
@@ -14,6 +15,8 @@ namespace weir::streams {
 using runtime::Task;
 
 namespace {
+
+constexpr Duration kUnreadablePollInterval = 20ms;
 
 Result<LogPositions> checked_resume_offsets(const InputGap& input, const std::map<int32_t, int64_t>& offsets) {
   const std::string& topic = input.topic.name;
@@ -35,6 +38,31 @@ Result<LogPositions> checked_resume_offsets(const InputGap& input, const std::ma
       return fail(ErrorCode::kInvalidArgument, fmt::format("missing offset for partition {} of topic \"{}\"", partition, topic));
   }
   return positions;
+}
+
+// The records before an unreadable one have been processed.
+Result<LogPositions> checked_past_unreadable(const InputGap& input, LogPositions positions) {
+  for (const auto& [partition, stuck] : input.gap.next) {
+    if (!input.is_unreadable || positions.at(partition).next > stuck.next) continue;
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("choose a position after the unreadable offset {} in partition {} of topic \"{}\"; weir tier check "
+                            "lists the offsets of lost objects",
+                            stuck.next, partition, input.topic.name));
+  }
+  return positions;
+}
+
+Task<Result<bool>> has_storage_error_at(client::Consumer& consumer, runtime::Executor& executor, client::PartitionKey key,
+                                        Offset offset, client::Patience patience) {
+  consumer.assign(key.topic, key.index, {client::Start::Kind::kOffset, offset.value()});
+  while (executor.now() < patience.deadline.when) {
+    const auto batch = co_await consumer.poll({Deadline::at(executor.now() + kUnreadablePollInterval), patience.stop});
+    if (!batch && batch.error().code() == ErrorCode::kCancelled) co_return fail(batch.error());
+    if (!batch || *batch || consumer.position(key.topic, key.index) > offset) co_return false;
+    const std::optional<Error> stall = consumer.stall(Duration(0));
+    if (stall && stall->code() == ErrorCode::kKafkaStorageError) co_return true;
+  }
+  co_return fail(ErrorCode::kRequestTimedOut, fmt::format("timed out reading offset {} of {}-{}", offset, key.topic, key.index));
 }
 
 }  // namespace
@@ -98,19 +126,57 @@ Task<Result<std::optional<InputGap>>> find_input_gap(client::Cluster* cluster, s
   co_return std::optional(InputGap{std::move(bounds), std::move(*gap)});
 }
 
+Task<Result<std::optional<InputGap>>> find_unreadable_gap(client::Cluster* cluster, std::string topic, LogPositions positions,
+                                                          ResumePosition from, client::Patience patience) {
+  if (from.kind == ResumePosition::Kind::kOffsets)
+    std::erase_if(positions, [&](const auto& one) { return !from.offsets.contains(one.first.value()); });
+  if (positions.empty()) co_return std::optional<InputGap>();
+  Result<TopicBounds> bounds = co_await read_topic_ends(cluster, topic, positions, patience);
+  if (!bounds && bounds.error().code() == ErrorCode::kUnknownTopicOrPartition) co_return std::optional<InputGap>();
+  if (!bounds) co_return fail(bounds.error());
+  client::Admin admin(*cluster);
+  WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic, {}, client::kEarliest, patience));
+  InputGap input{std::move(*bounds), {}, true};
+  for (const client::PartitionOffset& start : starts) {
+    const auto found = input.topic.partitions.find(start.partition);
+    if (found == input.topic.partitions.end()) continue;
+    found->second.start = start.offset;
+    const Offset next = std::max(positions.at(start.partition).next, start.offset);
+    if (next >= found->second.end) continue;
+    client::Consumer consumer(*cluster,
+                              {.wait_max = kUnreadablePollInterval, .partition_bytes_max = 1, .prefetch_bytes = 1, .reset = {}});
+    const client::PartitionKey key{topic, start.partition};
+    const Result<bool> is_stuck = co_await has_storage_error_at(consumer, cluster->environment().executor, key, next, patience);
+    co_await consumer.close();
+    if (!is_stuck) co_return fail(is_stuck.error());
+    if (*is_stuck) input.gap.next[start.partition].next = next;
+  }
+  if (input.gap.next.empty()) co_return std::optional<InputGap>();
+  input.gap.description = fmt::format("topic \"{}\" has records that cannot be read", topic);
+  co_return std::optional(std::move(input));
+}
+
+std::string describe_unreadable_gap(const InputGap& input, const LogPositions& next) {
+  std::string text = input.gap.description;
+  for (const auto& [partition, stuck] : input.gap.next)
+    text += fmt::format("; partition {}: offsets {} to {} were skipped", partition, stuck.next, next.at(partition).next.prev());
+  return text;
+}
+
 Task<Result<LogPositions>> resolve_resume_position(client::Cluster* cluster, const InputGap* input, ResumePosition from,
                                                    client::Patience patience) {
   using Kind = ResumePosition::Kind;
-  if (from.kind == Kind::kOffsets) co_return checked_resume_offsets(*input, from.offsets);
   LogPositions positions;
-  if (from.kind != Kind::kEarliest) {
+  if (from.kind == Kind::kOffsets) {
+    WEIR_CO_TRY(positions, checked_resume_offsets(*input, from.offsets));
+  } else if (from.kind != Kind::kEarliest) {
     const std::optional<int64_t> since_ms = from.kind == Kind::kTimestamp ? std::optional(from.since_ms) : std::nullopt;
     WEIR_CO_TRY(positions, co_await positions_at_time(cluster, input->topic.name, since_ms, patience));
     std::erase_if(positions, [&](const auto& one) { return !input->gap.next.contains(one.first); });
   }
   for (const auto& [partition, next] : input->gap.next)
     positions.try_emplace(partition, LogPosition{input->topic.partitions.at(partition).start, kNoLeaderEpoch});
-  co_return positions;
+  co_return checked_past_unreadable(*input, std::move(positions));
 }
 
 Task<Result<LogPositions>> positions_at_time(client::Cluster* cluster, std::string topic, std::optional<int64_t> since_ms,

@@ -18,10 +18,19 @@ runtime::Task<Result<TopicBounds>> read_topic_ends(client::Cluster* cluster, std
 struct InputGap {
   TopicBounds topic;  // with all partitions
   TopicGap gap;
+  bool is_unreadable = false;  // `gap.next` has the positions at which the brokers report a storage error
 };
 // Returns nullopt if a reader can continue at `positions`, or if the topic does not exist.
 runtime::Task<Result<std::optional<InputGap>>> find_input_gap(client::Cluster* cluster, std::string topic, Uuid id,
                                                               LogPositions positions, client::Patience patience);
+
+// For a topic without another gap: the partitions whose next record cannot be read, for example because its object in tiered
+// storage is lost. If `from` has offsets, only their partitions are examined.
+runtime::Task<Result<std::optional<InputGap>>> find_unreadable_gap(client::Cluster* cluster, std::string topic,
+                                                                   LogPositions positions, ResumePosition from,
+                                                                   client::Patience patience);
+// Names the records that a reader skips by continuing at `next`.
+std::string describe_unreadable_gap(const InputGap& input, const LogPositions& next);
 
 // The positions that `from` selects in the partitions of the gap. Errors: kInvalidArgument if its offsets do not fit them.
 runtime::Task<Result<LogPositions>> resolve_resume_position(client::Cluster* cluster, const InputGap* input, ResumePosition from,
