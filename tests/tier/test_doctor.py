@@ -66,6 +66,12 @@ class DoctorTest(TierTest):
         self.bucket.set_available(True)
         wait_for_finding(node, HEALTHY)
 
+    def test_a_node_without_its_bucket(self):
+        node = self.start()
+        node.overrides.remove(f"weir.tier.url={self.bucket.url}")
+        node.restart()
+        self.assertEqual(wait_for_finding(node, "weir.tier.url is not set on broker 1")["severity"], "error")
+
     def test_slow_uploads(self):
         node = self.start()
         node.command("config", "set", "broker", "", "remote.log.manager.copy.max.bytes.per.second=1")

@@ -106,6 +106,9 @@ class Restore(RestoreTest):
         old.produce("events", [{"value": {"n": 100}}])
         commit(old, "zoë's group", "events", 2)
         commit(old, "ahead", "events", 4)
+        old.command("config", "set", "group", "workers", "share.auto.offset.reset=earliest")
+        old.command("consume", "events", "--share-group", "workers", "--max", "1")
+        retry(lambda: commit(old, "workers", "events", 2) is None)
         schema_id = register(old, "first", "string")
         (old.work / "lines").write_text("one\n")
         old.sql(SQL.format(url=old.url, file=old.work / "lines"))
@@ -124,7 +127,8 @@ class Restore(RestoreTest):
             eventually(lambda: connection.committed("ahead", "events", [0]), {0: (3, 0)})
         retry(lambda: re.search(r"events +0 +2 ", node.command("group", "describe", "zoë's group")))
         retry(lambda: node.request(f"/registry/schemas/ids/{schema_id}")["schema"], '"string"')
-        self.assertEqual(register(node, "second", "long"), schema_id + 1)
+        self.assertGreater(register(node, "second", "long"), 1_000_000)
+        self.assertEqual(node.command("consume", "events", "--share-group", "workers", "--max", "1"), '{"n": 2}\n')
         node.produce("events", [{"value": {"n": 10}}])
         wait_until_tiered(node, "events", mark=EARLIEST_PENDING)
         self.assertEqual(numbers(node, "events"), [0, 1, 2, 10])
@@ -202,6 +206,29 @@ class Restore(RestoreTest):
         self.assertEqual(self.tier("restore", "--data-dir", node.work / "data")["generation"], 2)
         node.start()
         self.assertEqual(numbers(node, "events"), [0, 1, 2])
+
+    def test_recovery_is_recorded(self):
+        """Fails if a fork is wrong, a drill is not open, or a second restore loses the first record."""
+        old = self.start_tiered_node(*FEW_PARTITIONS)
+        fill(old, "events")
+        stop_rolling(old, "events")
+        old.produce("events", [{"value": {"n": 100}}])
+        commit(old, "ahead", "events", 4)
+        old.create_topic("plain")
+        self.wait_until_saved()
+        old.stop(signal.SIGKILL)
+        node, first = self.restore()
+        node.start()
+        self.wait_until_saved()
+        drill, second = self.restore("--read-only")
+        drill.start()
+        found = [json.loads(line) for line in drill.command("recovery", "status", "--json").splitlines()]
+        self.assertEqual(
+            [(one["id"], one["kind"], one["open"], one["drill"]) for one in found],
+            [(first["recovery"], "tiered_storage", False, False), (second["recovery"], "tiered_storage", True, True)],
+        )
+        forks = {(one["topic"], one["offset"], one.get("original_end"), one["emptied"]) for one in found[0]["forks"]}
+        self.assertEqual(forks, {("events", 3, 4, False), ("plain", 0, None, True)})
 
     def test_running_cluster_is_refused(self):
         """Also fails if a topic change does not cause a write long before the next interval."""

@@ -28,6 +28,8 @@ class RestoreFromS3(RestoreTest):
         self.assertEqual(numbers(node, "events"), [0, 1, 2, 3])
         self.assertEqual(self.tier("check", "--verify")["segments"], 2)
         [segment, _] = [key for key in server.objects() if key.endswith(".segment")]
+        server.request("PUT", segment.rpartition("/")[0] + "/manifest", b"short")
+        self.assertEqual([one["end"] for one in self.tier("repair")["partitions"]], [4])
         server.request("PUT", segment, b"short")
         self.assertEqual(len(self.tier("check", code=1)["damage"]), 1)
         node.command("topic", "delete", "events")

@@ -90,6 +90,8 @@ std::string tier_advice(const std::optional<Error>& save_error) {
   switch (save_error ? save_error->code() : ErrorCode::kNone) {
     case ErrorCode::kFencedLeaderEpoch:
       return "move the clients to the restored cluster, and stop this one; its new records are never uploaded";
+    case ErrorCode::kDuplicateBrokerRegistration:
+      return "only one copy of a cluster may write to the object store; to test a snapshot, declare it with weir recovery begin";
     case ErrorCode::kStaleControllerEpoch:
     case ErrorCode::kInconsistentClusterId:
       return "if the disks were lost or reset to a snapshot, run weir tier restore, or delete the cluster object to keep this "
@@ -128,7 +130,7 @@ Task<void> check_inherited_compaction(client::Cluster* cluster, const std::vecto
 
 bool writes_to_tier(const Options& options) {
   const auto found = options.find("weir.tier.read.only");
-  return found == options.end() || found->second != "true";
+  return has_tiered_storage(options) && (found == options.end() || found->second != "true");
 }
 
 void report_tier_problems(const std::string& about, const TierProblems& problems, const std::string& failure_advice,
@@ -178,7 +180,9 @@ void forecast_disk(const std::string& about, const DirectoryStorage& directory, 
 
 Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId, Options> brokers) {
   Findings findings;
-  if (std::ranges::none_of(brokers, [](const auto& broker) { return has_tiered_storage(broker.second); })) co_return findings;
+  // Without weir.tier.url, a broker can still have tiered partitions.
+  const bool is_configured = std::ranges::any_of(brokers, [](const auto& broker) { return has_tiered_storage(broker.second); });
+  if (!is_configured) std::erase_if(brokers, [](const auto& broker) { return !broker.second.contains("weir.tier.url"); });
   std::map<BrokerId, std::vector<DirectoryStorage>> storage;
   StalledUploads stalled;
   std::optional<Error> save_error;
@@ -194,7 +198,7 @@ Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId,
     const std::string about = fmt::format("broker {}", id);
     auto directories = co_await read_broker_storage(cluster, id);
     if (!directories) {
-      findings.push_back(not_checked(about, "cannot check tiered storage: " + reason_of(directories.error())));
+      if (is_configured) findings.push_back(not_checked(about, "cannot check tiered storage: " + reason_of(directories.error())));
       continue;
     }
     report_tier_problems(about, find_tier_problems(*directories, options, stalled), advice, findings);
@@ -207,7 +211,8 @@ Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId,
     for (const DirectoryStorage& directory : directories)
       forecast_disk(fmt::format("broker {}", id), directory, brokers.at(id), stalled, findings);
   }
-  if (findings.empty()) findings.push_back({Severity::kOk, "cluster", "no broker reports a problem with tiered storage"});
+  if (is_configured && findings.empty())
+    findings.push_back({Severity::kOk, "cluster", "no broker reports a problem with tiered storage"});
   co_return findings;
 }
 

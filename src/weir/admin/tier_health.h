@@ -8,7 +8,7 @@
 
 namespace weir::admin {
 
-// `brokers` has the options of each reachable broker. Sends no request unless one of them has weir.tier.url.
+// `brokers` has the options of each reachable broker. Sends no request to Apache Kafka.
 Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId, Options> brokers);
 
 }  // namespace weir::admin

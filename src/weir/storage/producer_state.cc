@@ -214,6 +214,11 @@ void ProducerState::forget_below(Offset offset) {
   }
 }
 
+void ProducerState::forget_sequences() {
+  expire(INT64_MAX);
+  for (auto& [id, entry] : producers_) entry.batch_count = 0;
+}
+
 void ProducerState::clear() {
   producers_.clear();
   asked_.clear();

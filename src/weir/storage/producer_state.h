@@ -92,6 +92,8 @@ class ProducerState {
   void expire(TimestampMs since);
   // Forgets the batches and markers below `offset`, but no open transaction.
   void forget_below(Offset offset);
+  // Keeps only the open transactions, without their sequence numbers, so that no later batch counts as a duplicate.
+  void forget_sequences();
   void clear();
   size_t size() const { return producers_.size(); }
   const std::unordered_map<ProducerId, ProducerEntry>& producers() const { return producers_; }

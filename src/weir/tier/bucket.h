@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/s3/object_store.h"
@@ -52,15 +53,29 @@ struct TransferCounters {
   }
 };
 
+enum class BucketAccess : uint8_t {
+  kWrite,
+  kPending,  // read-only unless it is known that no other copy of the cluster is running
+  kHeld,     // read-only, because this cluster is a declared snapshot whose original may run
+  kRead,     // read-only by weir.tier.read.only or weir tier restore --read-only
+};
+
 struct Bucket {
   static constexpr int64_t kUploadsMax = 4;
   static constexpr int64_t kSmallRequestsMax = 16;
 
   Bucket(runtime::Environment& environment, s3::ObjectStore* object_store) : env(environment), store(object_store) {}
 
+  bool is_read_only() const { return access != BucketAccess::kWrite; }
+  // No leader of this cluster claims the manifests.
+  bool is_borrowed() const { return access == BucketAccess::kHeld || access == BucketAccess::kRead; }
+
   runtime::Environment& env;
-  s3::ObjectStore* store;  // null without weir.tier.url
-  bool is_read_only = false;
+  s3::ObjectStore* store;                      // null without weir.tier.url
+  BucketAccess access = BucketAccess::kWrite;  // BucketCheck can change it during any co_await
+  std::optional<Error> conflict;               // another cluster with the same ID uses the store
+  std::optional<Recovery> snapshot;            // the cluster's last recovery, if it is a snapshot
+  bool is_snapshot_unrecorded = false;
   runtime::Semaphore upload_permits{kUploadsMax};
   runtime::Semaphore small_request_permits{kSmallRequestsMax};
   TransferRate upload_rate;

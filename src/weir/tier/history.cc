@@ -11,7 +11,10 @@ Offset first_difference(const LocalHistory& log, const Manifest& manifest) {
   Offset end = std::min(log.end, manifest.end());
   for (const storage::LeaderEpochCache* epochs : {&log.epochs, &manifest.epochs}) {
     for (const storage::LeaderEpochCache::Entry& entry : epochs->entries()) {
-      const Offset offset = std::max(from, entry.start_offset);
+      Offset offset = std::max(from, entry.start_offset);
+      // A rebuilt manifest does not know the epochs of a lost object.
+      for (size_t i = manifest.index_of(offset); i < manifest.segments.size() && manifest.segments[i].bytes == 0; ++i)
+        offset = manifest.segments[i].end;
       if (offset >= end) break;
       const LeaderEpoch local = log.epochs.at(offset);
       const LeaderEpoch remote = manifest.epochs.at(offset);

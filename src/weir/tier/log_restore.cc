@@ -15,6 +15,16 @@ std::vector<storage::ProducerInfo> producers_without_marker(const storage::Log& 
   return producers;
 }
 
+// A cluster that has returned to a snapshot assigns the producer IDs of its later records again. Only an upload of the current
+// leader is known to have that leader's producers.
+Result<Bytes> trusted_producers(Bytes snapshot, const Manifest& manifest, bool is_leader) {
+  if (manifest.segments.empty() || (!is_leader && manifest.segments.back().term == manifest.term)) return snapshot;
+  storage::ProducerState producers;
+  WEIR_CHECK(producers.load(snapshot, manifest.end()));
+  producers.forget_sequences();
+  return producers.snapshot();
+}
+
 }  // namespace
 
 Task<Result<void>> restart_after_tier(runtime::Environment& env, ReplicaRole role, PartitionObjects& objects,
@@ -26,7 +36,7 @@ Task<Result<void>> restart_after_tier(runtime::Environment& env, ReplicaRole rol
   const storage::Log& log = partition->log();
   if (partition->is_truncating() || log.end_offset() >= manifest.end()) co_return Result<void>();
   if (footer) {
-    history.producers = std::move(footer->producers);
+    WEIR_CO_TRY(history.producers, trusted_producers(std::move(footer->producers), manifest, partition->is_leader()));
   } else {
     // A follower can wait for the next upload, but a leader would stay unavailable.
     const ErrorCode code = footer.error().code();

@@ -43,6 +43,8 @@ struct Manifest {
 
   Offset end() const { return segments.empty() ? start : segments.back().end; }
   bool begins_at_start() const { return segments.empty() || (segments.front().base <= start && start < segments.front().end); }
+  // Whether the writer of this manifest or a later one can have added an object that it does not list.
+  bool may_add(const RemoteSegment& segment) const { return segment.term >= term && segment.base >= end(); }
   int64_t bytes() const;
   // The index of the first segment that ends after `offset`, or the number of segments.
   size_t index_of(Offset offset) const;

@@ -7,6 +7,7 @@
 // - An object is deleted only if a manifest of its term, or of a later one, was written without it. No writer can add it after
 //   that.
 // - Nothing is written to a read-only bucket. Changes then apply only to manifest().
+// - A claim is valid only with the access that the bucket had when it was made. Otherwise changes fail with kCancelled.
 #pragma once
 
 #include <memory>
@@ -25,12 +26,13 @@ class PartitionObjects {
   // Returns nullopt if there is no manifest. Ends the claim.
   Task<Result<std::optional<Manifest>>> load();
   Task<Result<SegmentFooter>> load_footer(RemoteSegment segment);
-  // The largest base offset of the stored segments, or kNoOffset.
-  Task<Result<Offset>> last_stored_base();
+  // The fields in the names of the segment objects.
+  Task<Result<std::vector<RemoteSegment>>> stored_segments();
 
   // Writes `manifest`, which derives from the last load(), with the next term. Errors: kFencedLeaderEpoch.
   Task<Result<void>> claim(Manifest manifest, LeaderEpoch epoch);
   void end_claim() { manifest_.reset(); }
+  bool has_claim() const { return manifest_ != nullptr && check_access(); }
   // Null without a claim, which the following functions require.
   const std::shared_ptr<const Manifest>& manifest() const { return manifest_; }
   // Fails if the stored manifest is another one.
@@ -47,6 +49,7 @@ class PartitionObjects {
 
  private:
   std::string manifest_key() const { return directory_ + std::string(kManifestName); }
+  Result<void> check_access() const;
   template <typename T>
   Task<Result<T>> limited(Task<Result<T>> request);
 
@@ -54,6 +57,7 @@ class PartitionObjects {
   const std::string directory_;
   std::string version_;  // of the stored manifest; empty if there is none
   std::shared_ptr<const Manifest> manifest_;
+  BucketAccess access_ = BucketAccess::kWrite;  // of the claim
   std::vector<std::string> garbage_;
 };
 

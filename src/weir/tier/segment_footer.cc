@@ -46,6 +46,14 @@ std::string SegmentFooter::encode(const RemoteSegment& segment) const {
   return seal(kFooterMagic, out.view());
 }
 
+Result<Offset> SegmentFooter::decode_end(ByteView content) {
+  WEIR_TRY(const ByteView body, unseal(kFooterMagic, content));
+  Reader in(body);
+  (void)in.integer<uint64_t>();
+  (void)in.varlong();
+  return Offset(in.varlong());
+}
+
 Result<SegmentFooter> SegmentFooter::decode(const RemoteSegment& segment, ByteView content) {
   WEIR_TRY(const ByteView body, unseal(kFooterMagic, content));
   Reader in(body);

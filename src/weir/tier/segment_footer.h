@@ -26,6 +26,9 @@ struct Block {
   Result<void> verify(ByteView content) const;
 };
 
+// An object ends with the size of its batches, which is the position of its footer, and a CRC.
+inline constexpr int64_t kFooterTailBytes = sizeof(int64_t) + sizeof(uint32_t);
+
 struct SegmentFooter {
   std::vector<Block> blocks;
   std::vector<storage::AbortedTransaction> aborted;  // all that overlap the segment, wherever their markers are
@@ -35,6 +38,8 @@ struct SegmentFooter {
   size_t index_of(Offset offset) const;
 
   std::string encode(const RemoteSegment& segment) const;
+  // The end offset that decode() expects. Errors: kMalformedFile, kUnsupportedVersion.
+  static Result<Offset> decode_end(ByteView content);
   // Errors: kMalformedFile (also if it belongs to another segment), kUnsupportedVersion.
   static Result<SegmentFooter> decode(const RemoteSegment& segment, ByteView content);
 };

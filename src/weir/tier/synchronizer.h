@@ -48,12 +48,14 @@ class Synchronizer {
   LocalSegments& local() { return local_; }
 
  private:
+  Task<Result<std::optional<Manifest>>> replace_missing_manifest(ReplicaRole role);
   Task<Result<Manifest>> load_for_leader(ReplicaRole role);
   Task<Result<void>> claim(ReplicaRole role);
   Task<Result<void>> commit(ReplicaRole role, Manifest manifest);
   Task<Result<void>> expire_objects(ReplicaRole role);
   Task<Result<void>> upload(ReplicaRole role, storage::SegmentSummary local);
   Task<Result<void>> collect_garbage();
+  void publish_manifest();
   Result<void> delete_local(const ReplicaRole& role, Offset end, const Manifest& manifest);
 
   Bucket& bucket_;
@@ -64,6 +66,7 @@ class Synchronizer {
   PartitionObjects objects_;
   LocalSegments local_;
   std::optional<runtime::StopToken> claimed_in_;  // the role of the last completed claim()
+  std::shared_ptr<const Manifest> written_;       // the last one that this replica has stored, until it is a follower
   MonoTime next_sweep_{};
   Duration sweep_interval_{0};
 };

@@ -12,7 +12,7 @@ namespace {
 
 constexpr int64_t kUploadMemory = Bucket::kUploadsMax * 2 * kBlockBytes;
 constexpr Duration kMaintenanceInterval = 1s;
-constexpr Duration kBucketCheckIntervalMax = 5s;
+constexpr Duration kBucketCloseTimeout = 1s;
 constexpr int64_t kSameAsTotalRetention = -2;
 
 TierConfig tier_config_of(const metadata::ConfigContext& context, const replication::Partition& partition, bool is_read_only) {
@@ -51,10 +51,11 @@ TierManager::TierManager(TierServices services, replication::PartitionManager& p
       partitions_(partitions),
       store_(std::move(store)),
       bucket_(services_.env, store_.get()),
-      check_(bucket_, services_.metadata, services_.cluster_id, services_.self),
+      check_(bucket_, services_.metadata, services_.cluster_id, services_.self, services_.has_declared_snapshot),
       cache_(bucket_, option("weir.tier.memory.bytes") - kUploadMemory, services_.stop),
       tasks_(services_.env.executor) {
-  bucket_.is_read_only = option("weir.tier.read.only") != 0;
+  bucket_.access = option("weir.tier.read.only") != 0 ? BucketAccess::kRead : BucketAccess::kPending;
+  is_closed_.set();
 }
 
 TierManager::~TierManager() {
@@ -69,13 +70,21 @@ int64_t TierManager::option(std::string_view name) const {
 
 void TierManager::start() {
   if (is_read_only_restore(services_.metadata.image()->offset)) {
-    bucket_.is_read_only = true;
+    bucket_.access = BucketAccess::kRead;
     services_.env.log.info("tiered storage is read-only, because this cluster was restored with --read-only");
   }
   partitions_.set_remote_logs(this);
   if (store_ == nullptr) return;
+  check_.start(storage::duration_of_ms(option("remote.log.manager.task.interval.ms")));
+  is_closed_.reset();
   tasks_.spawn(&maintain, this);
   tasks_.spawn(&check_bucket, this);
+}
+
+Task<void> TierManager::close() {
+  runtime::Executor& executor = services_.env.executor;
+  is_closing_.set();
+  (void)co_await is_closed_.wait(executor, Deadline::at(executor.now() + kBucketCloseTimeout));
 }
 
 Task<void> TierManager::join() {
@@ -85,11 +94,19 @@ Task<void> TierManager::join() {
 
 Task<void> TierManager::check_bucket(TierManager* self) {
   runtime::Executor& executor = self->services_.env.executor;
-  const Duration interval =
-      std::min(storage::duration_of_ms(self->option("remote.log.manager.task.interval.ms")), kBucketCheckIntervalMax);
-  do {
-    co_await self->check_.update();
-  } while (co_await runtime::sleep_until(executor, executor.now() + interval, self->services_.stop));
+  const runtime::StopToken& stop = self->services_.stop;
+  while (!self->is_closing_.is_set() && !stop.stop_requested()) {
+    const BucketAccess before = self->bucket_.access;
+    const Duration interval = co_await self->check_.update();
+    if (self->bucket_.access != before) {
+      self->partitions_.for_each([](const replication::Partition& partition) {
+        if (partition.remote() != nullptr) static_cast<TieredPartition&>(*partition.remote()).wake();
+      });
+    }
+    (void)co_await self->is_closing_.wait(executor, Deadline::at(executor.now() + interval), stop);
+  }
+  if (!stop.stop_requested()) co_await self->check_.close();
+  self->is_closed_.set();
 }
 
 Task<void> TierManager::maintain(TierManager* self) {
@@ -105,7 +122,8 @@ void TierManager::update(replication::Partition& partition, const metadata::Part
                          const metadata::MetadataImage& image) {
   const bool was_tiered = partition.remote() != nullptr || partition.log().is_tiered();
   if (!was_tiered && image.topic_config(partition.name().topic).find("remote.storage.enable") == nullptr) return;
-  const TierConfig config = tier_config_of({image, services_.config, services_.self}, partition, bucket_.is_read_only);
+  const TierConfig config =
+      tier_config_of({image, services_.config, services_.self}, partition, bucket_.access == BucketAccess::kRead);
   // Under Apache Kafka's controllers, the option refers to Kafka's plug-ins.
   if (!was_tiered && (!config.is_enabled() || metadata::is_led_by_weir(image) == false)) return;
   if (partition.remote() == nullptr) {

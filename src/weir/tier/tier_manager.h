@@ -19,6 +19,7 @@ struct TierServices {
   BrokerId self;
   std::string cluster_id;
   runtime::StopToken stop;  // also ends the requests of the store
+  std::function<bool()> has_declared_snapshot;
 };
 
 class TierManager final : private replication::RemoteLogs {
@@ -29,9 +30,12 @@ class TierManager final : private replication::RemoteLogs {
 
   // Call before the partitions receive their first image.
   void start();
+  // Call before the stop is requested. Nothing is written afterwards.
+  Task<void> close();
   // Call after the stop has been requested, and the partitions are retired.
   Task<void> join();
   Bucket& bucket() { return bucket_; }
+  const BucketCheck& check() const { return check_; }
   void add_metrics(std::string& text) const;
 
  private:
@@ -46,6 +50,8 @@ class TierManager final : private replication::RemoteLogs {
   Bucket bucket_;
   BucketCheck check_;
   DownloadCache cache_;
+  runtime::Event is_closing_;
+  runtime::Event is_closed_;
   runtime::TaskGroup tasks_;
 };
 

@@ -41,7 +41,8 @@ void TieredPartition::update(const TierConfig& config, const metadata::Partition
     set_recovery(Recovery::kNone);
   else if (may_be_wiped || has_lost_markers(log))
     set_recovery(Recovery::kRequired);
-  else if (is_new_epoch && recovery_ == Recovery::kNone && state.recovery_state == metadata::LeaderRecoveryState::kRecovering)
+  else if (is_new_epoch && recovery_ == Recovery::kNone &&
+           (state.recovery_state == metadata::LeaderRecoveryState::kRecovering || bucket_.is_snapshot_unrecorded))
     set_recovery(Recovery::kAttempt);
 }
 
@@ -237,7 +238,10 @@ replication::RemoteStatus TieredPartition::status() const {
     status.blocked_bytes = partition_->log().bytes_from(stable);
   status.write_rate = trend_.write_rate(partition_->log(), now);
   status.waiting = now - working_since_.value_or(now);
-  if (error_) status.error = error_->describe();
+  if (error_)
+    status.error = error_->describe();
+  else if (bucket_.conflict)
+    status.error = bucket_.conflict->message();
   if (read_error_ && now - read_error_->at <= kReadErrorLifetime && read_error_->offset >= partition_->log_start_offset())
     status.read_error = read_error_->text;
   return status;

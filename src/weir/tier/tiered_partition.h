@@ -25,6 +25,7 @@ class TieredPartition final : public replication::RemoteLog,
   // Runs until close(), or until tiered storage is disabled and empty.
   static Task<void> run(std::shared_ptr<TieredPartition> self);
   void update(const TierConfig& config, const metadata::Partition& state);
+  void wake() { has_work_.set(); }
 
   Result<std::optional<replication::RemoteRead>> read(Offset from, Offset below, size_t bytes_max,
                                                       bool at_least_one_batch) override;
@@ -41,7 +42,7 @@ class TieredPartition final : public replication::RemoteLog,
   // Why the leader accepts no requests.
   enum class Recovery : uint8_t {
     kNone,
-    kAttempt,  // after an unclean election, until the first attempt has ended or timed out
+    kAttempt,  // after an unclean election or from a snapshot, until the first attempt has ended or timed out
     kRequired,
   };
 

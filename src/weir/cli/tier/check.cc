@@ -1,4 +1,6 @@
 // weir tier check.
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
@@ -8,6 +10,7 @@
 #include "weir/command/output.h"
 #include "weir/tier/cluster/generation.h"
 #include "weir/tier/cluster/survey.h"
+#include "weir/tier/manifest.h"
 
 namespace weir::cli {
 
@@ -126,6 +129,8 @@ Task<Result<int>> run_tier_check(tier::ClusterStore& store, const TierCheckArgs&
               co_await collect_tier_findings(store, args.verifies ? tier::SurveyDepth::kBlocks : tier::SurveyDepth::kFooters));
   const auto print = args.tier.is_json ? &print_tier_findings_json : &print_tier_findings;
   print(found, store.cluster_id(), store.env().clock.wall_ms());
+  const auto is_manifest = [](const auto& one) { return one.first.ends_with(tier::kManifestName); };
+  if (!args.tier.is_json && std::ranges::any_of(found.damage, is_manifest)) fmt::print("weir tier repair rebuilds manifests\n");
   if (!args.tier.is_json && !args.verifies) fmt::print("the records were not read; --verify also finds corrupt records\n");
   co_return found.damage.empty() ? command::kDone : command::kFailed;
 }

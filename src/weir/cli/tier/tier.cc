@@ -14,11 +14,12 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kTierPage = R"(weir tier: check tiered storage, or rebuild a cluster from it
+constexpr std::string_view kTierPage = R"(weir tier: check and repair tiered storage, or rebuild a cluster from it
 
 usage: weir tier COMMAND [options]
 
   check URL                   find missing, corrupt and unused objects
+  repair URL                  rebuild lost manifests from the segment objects
   restore URL                 format a node with the topics, groups, users, schemas and SQL objects of a lost cluster
 
 URL is the value of weir.tier.url. The commands use only the object store, and need no running node.

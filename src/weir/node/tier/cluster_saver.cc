@@ -8,6 +8,7 @@
 #include "weir/balance/survey.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/node/broker.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/node/loopback_transport.h"
@@ -44,6 +45,14 @@ bool changes_saved_metadata(const metadata::MetadataDelta& delta) {
          std::ranges::count(delta.changed_configs(), metadata::ConfigResourceType::kTopic, &metadata::ConfigResource::type) > 0;
 }
 
+// Whether the object is that of the original of a snapshot, which the operator has declared to be gone.
+bool is_saved_by_former_original(const tier::ClusterObject& object, const metadata::MetadataImage& image) {
+  const Recoveries known = metadata::all_recoveries(image);
+  if (known.empty() || known.back().kind != RecoveryKind::kSnapshot || known.back().is_open) return false;
+  const Result<metadata::MetadataImage> saved = object.image();
+  return saved && std::ranges::count(metadata::all_recoveries(*saved), known.back().id, &Recovery::id) == 0;
+}
+
 class ClusterSaver final : public Component, private metadata::MetadataSubscriber {
  public:
   ClusterSaver(NodeContext& context, const Broker& broker)
@@ -57,7 +66,7 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
 
   Task<Result<void>> serve() override {
     const NodeOptions& options = context_.options;
-    if (!options.is_broker || broker_.tier().bucket().is_read_only) co_return Result<void>();
+    if (!options.is_broker || broker_.tier().bucket().access == tier::BucketAccess::kRead) co_return Result<void>();
     // Requests to the broker's store are canceled only after this component has stopped.
     WEIR_CO_TRY(objects_, co_await open_tier_store(env_, options.static_config, stop_.token()));
     if (objects_ == nullptr) co_return Result<void>();
@@ -117,7 +126,9 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
       const MonoTime began = executor.now();
       MonoTime due = began + self->interval();
       if (self->service().image()->offset >= self->changed_at_) self->has_work_.reset();
-      if (self->is_active(*self->service().image())) {
+      if (self->broker_.tier().check().is_writable() == false) {
+        due = began;
+      } else if (self->is_active(*self->service().image())) {
         Result<void> parts;
         const Result<void> stored = co_await self->save_and_sweep(due, parts);
         if (stop.stop_requested()) break;
@@ -166,17 +177,23 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
     (void)co_await link.send(edits.request(), patience);
   }
 
+  Result<void> check_writable() const {
+    WEIR_TRY(const bool is_writable, broker_.tier().check().is_writable());
+    if (!is_writable) return fail(ErrorCode::kUnavailable, "the object store has become read-only");
+    return {};
+  }
+
   Task<Result<tier::ClusterObject>> load() {
-    const Error superseded(ErrorCode::kFencedLeaderEpoch,
-                           "weir tier restore has given the objects to another cluster; stop this cluster");
-    if (is_superseded_) co_return fail(superseded);
+    if (is_superseded_) co_return fail(tier::superseded_by_restore());
+    WEIR_CO_CHECK(check_writable());
     Result<tier::ClusterObject> object = co_await store_->load();
     if (!object && object.error().code() == ErrorCode::kNotFound) co_return tier::ClusterObject();
     if (!object) co_return object;
     const Offset own = service().image()->offset;
     is_superseded_ = tier::generation_of(object->metadata_offset) > tier::generation_of(own);
-    if (is_superseded_) co_return fail(superseded);
-    if (object->metadata_offset > own) co_return fail(ErrorCode::kStaleControllerEpoch, "it has newer metadata than this node");
+    if (is_superseded_) co_return fail(tier::superseded_by_restore());
+    if (object->metadata_offset > own && !is_saved_by_former_original(*object, *service().image()))
+      co_return fail(ErrorCode::kStaleControllerEpoch, "it has newer metadata than this node");
     co_return object;
   }
 
@@ -213,11 +230,13 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
       return !topics.contains(mark.first) && object.written_at - mark.second > kMarkLifetimeMs;
     });
     object.interval_ms = interval().count();
+    WEIR_CO_CHECK(check_writable());
     WEIR_CO_CHECK(co_await store_->replace(object));
     writes_.add();
 
     for (const Uuid id : topics) {
       if (object.deleted_topics.contains(id)) {
+        WEIR_CO_CHECK(check_writable());
         const Result<bool> is_done = co_await store_->sweep(id, until, stop_.token());
         if (!is_done) co_return fail(is_done.error().within("removing the objects of the deleted topic " + id.text()));
         if (!*is_done) break;

@@ -5,7 +5,8 @@
 // Shard: the broker shard.
 //
 // Invariants:
-// - The metadata offset of the stored object never decreases, so two active nodes do no harm.
+// - The metadata offset of the stored object never decreases, so two active nodes do no harm. The exception is the
+//   first write of a snapshot after weir recovery finish.
 // - Objects are removed only after a successful write has marked their topic as deleted.
 #pragma once
 

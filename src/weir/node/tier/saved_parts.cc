@@ -78,7 +78,8 @@ Task<Result<tier::GroupOffsets>> SavedPartReader::groups(client::Patience patien
     for (const auto& [key, committed] : offsets->committed) {
       const metadata::Topic* const topic = image->topic(key.topic);
       if (topic != nullptr && committed.offset >= Offset(0))
-        (is_share ? saved.share : saved.committed)[group.name].push_back({topic->id, key.index, committed.offset, committed.metadata});
+        (is_share ? saved.share : saved.committed)[group.name].push_back(
+            {topic->id, key.index, committed.offset, committed.metadata});
     }
     co_await runtime::yield(cluster_.environment().executor);  // a local coordinator responds without suspending
   }

@@ -2,6 +2,7 @@
 // can change it. The upper half of a range belongs to read-only restores.
 #pragma once
 
+#include "weir/base/error.h"
 #include "weir/base/ids.h"
 
 namespace weir::tier {
@@ -14,6 +15,10 @@ inline bool is_read_only_restore(Offset metadata) {
 }
 inline Offset start_of_generation(int64_t generation, bool is_read_only) {
   return Offset(generation * kOffsetsPerGeneration + (is_read_only ? kOffsetsPerGeneration / 2 : 0));
+}
+
+inline Error superseded_by_restore() {
+  return {ErrorCode::kFencedLeaderEpoch, "weir tier restore has given the objects to another cluster; stop this cluster"};
 }
 
 }  // namespace weir::tier

@@ -1,7 +1,6 @@
 #include "weir/tier/cluster/survey.h"
 
 #include <algorithm>
-#include <functional>
 #include <tuple>
 
 #include <fmt/core.h>
@@ -16,7 +15,7 @@ constexpr int kFenceAttemptsMax = 20;
 
 struct PartitionQueue {
   std::span<StoredPartition> remaining;
-  std::function<Task<Result<void>>(StoredPartition&)> action;
+  PartitionAction action;
   Result<void> outcome = {};
 
   static Task<void> work(PartitionQueue* self) {
@@ -111,8 +110,7 @@ class PartitionSurvey {
     for (const std::string& name : names) {
       const std::optional<RemoteSegment> segment = RemoteSegment::parse_name(name);
       if (!segment || listed.contains(directory_ + name)) continue;
-      const bool may_be_added = segment->term >= manifest.term && segment->base >= manifest.end();
-      if (!may_be_added) partition_.orphans.push_back(directory_ + name);
+      if (!manifest.may_add(*segment)) partition_.orphans.push_back(directory_ + name);
     }
   }
 
@@ -147,6 +145,11 @@ Task<Result<void>> fence_partition(ClusterStore& store, StoredPartition& partiti
 
 }  // namespace
 
+Task<Result<void>> for_each_partition(ClusterStore& store, std::vector<StoredPartition>& partitions, PartitionAction action) {
+  PartitionQueue queue{partitions, std::move(action)};
+  co_return co_await queue.run(store.env().executor);
+}
+
 Task<Result<std::vector<StoredPartition>>> survey_partitions(ClusterStore& store, const ClusterObject& saved,
                                                              const metadata::MetadataImage& image, SurveyDepth depth) {
   WEIR_CO_TRY(std::set<Uuid> ids, co_await store.topics());
@@ -161,17 +164,18 @@ Task<Result<std::vector<StoredPartition>>> survey_partitions(ClusterStore& store
     for (const PartitionIndex index : indexes)
       partitions.push_back({id, index, topic != nullptr ? topic->name : id.text(), index.value() < expected});
   }
-  PartitionQueue queue{partitions, [&](StoredPartition& one) { return inspect_partition(store, one, depth); }};
-  WEIR_CO_CHECK(co_await queue.run(store.env().executor));
+  const PartitionAction inspect = [&](StoredPartition& one) { return inspect_partition(store, one, depth); };
+  WEIR_CO_CHECK(co_await for_each_partition(store, partitions, inspect));
   std::ranges::sort(partitions, {}, [](const StoredPartition& one) { return std::tie(one.topic, one.topic_id, one.index); });
   co_return partitions;
 }
 
 Task<Result<void>> fence_partitions(ClusterStore& store, const metadata::MetadataImage& restored,
                                     std::vector<StoredPartition>& partitions) {
-  PartitionQueue queue{
-      partitions, [&](StoredPartition& one) { return fence_partition(store, one, restored.partition(one.topic_id, one.index)); }};
-  co_return co_await queue.run(store.env().executor);
+  const PartitionAction fence = [&](StoredPartition& one) {
+    return fence_partition(store, one, restored.partition(one.topic_id, one.index));
+  };
+  co_return co_await for_each_partition(store, partitions, fence);
 }
 
 }  // namespace weir::tier

@@ -3,6 +3,8 @@
 // Errors: those of the store. A missing or corrupt object is a finding, not an error.
 #pragma once
 
+#include <functional>
+
 #include "weir/tier/cluster/cluster_store.h"
 
 namespace weir::tier {
@@ -26,6 +28,10 @@ struct StoredPartition {
 
   std::string name() const { return topic + "-" + std::to_string(index.value()); }
 };
+
+using PartitionAction = std::function<Task<Result<void>>(StoredPartition&)>;
+// Runs several actions at a time, and starts no further one after an error.
+Task<Result<void>> for_each_partition(ClusterStore& store, std::vector<StoredPartition>& partitions, PartitionAction action);
 
 // Returns the partitions that have objects or are tiered in `image`, by topic and index, except those of deleted topics.
 Task<Result<std::vector<StoredPartition>>> survey_partitions(ClusterStore& store, const ClusterObject& saved,
