@@ -38,6 +38,7 @@ void ChainState::advance(const Link& link) {
   }
   is_base_named = link.base == base;
   last = link.id;
+  last_at = position;
   position = position.next();
 }
 

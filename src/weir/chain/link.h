@@ -43,7 +43,8 @@ struct ChainState {
   Offset frame_begin = kNoOffset;     // of the last first piece
   Offset cycle_begin = kNoOffset;     // of the last complete frame that begins a cycle
   Offset base = kNoOffset;
-  bool is_base_named = true;  // the last link names `base`
+  bool is_base_named = true;   // the last link names `base`
+  Offset last_at = kNoOffset;  // of the last link
 
   // The state before the link at `base`, which begins a complete cycle.
   static ChainState at_base(Offset base) { return {.position = base, .last = std::nullopt, .base = base}; }

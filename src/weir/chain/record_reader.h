@@ -27,6 +27,8 @@ class RecordReader {
   const LogRecord* find(Offset offset);
   // Replaces the buffer by the response to one fetch from `offset`, which has no records if the long poll ends first.
   Task<Result<void>> fetch(Offset offset, client::Patience patience);
+  // Whether a fetch from `offset` detects that the log has diverged before it.
+  bool continues_at(Offset offset) const { return offset == next_; }
   // Abandons the fetch in flight.
   void cancel() { pending_.reset(); }
 

@@ -34,6 +34,7 @@ struct TopicLog::State {
   static Task<void> open(State* self);
   Task<Result<void>> wait_until_open(client::Patience patience);
   Task<Result<std::optional<Frame>>> next_frame(std::optional<Offset> end, client::Patience patience);
+  Task<Result<void>> read_last_link(client::Patience patience);
   bool skip_own_links();
   std::optional<MonoTime> at_end_since() const {
     return is_open && log.chain.position >= log.reader.end() ? log.reader.end_reported_at() : was_at_end;
@@ -92,7 +93,9 @@ Task<Result<std::optional<Frame>>> TopicLog::State::next_frame(std::optional<Off
     const LogRecord* const record = log.reader.find(log.chain.position);
     if (record == nullptr) {
       was_at_end = at_end_since();
-      const Result<void> fetched = co_await log.reader.fetch(log.chain.position, patience);
+      const bool is_continuous = log.chain.last_at == kNoOffset || log.reader.continues_at(log.chain.position);
+      const Result<void> fetched =
+          co_await (is_continuous ? log.reader.fetch(log.chain.position, patience) : read_last_link(patience));
       if (!fetched && (has_history || fetched.error().code() != ErrorCode::kOffsetOutOfRange)) co_return fail(fetched.error());
       is_open = fetched.has_value();
       continue;
@@ -111,6 +114,19 @@ Task<Result<std::optional<Frame>>> TopicLog::State::next_frame(std::optional<Off
     }
     if (*frame) co_return frame;
   }
+}
+
+// After an append or a seek, the leader epoch of the last link is unknown. If a failback replaced that link unnoticed, all later
+// ones would seem void.
+Task<Result<void>> TopicLog::State::read_last_link(client::Patience patience) {
+  const Offset at = log.chain.last_at;
+  WEIR_CO_CHECK(co_await log.reader.fetch(at, patience));
+  const LogRecord* const record = log.reader.find(at);
+  if (record == nullptr) co_return Result<void>();
+  if (!record->link || record->link->id != log.chain.last)
+    co_return fail(log.partition.named({ErrorCode::kOffsetOutOfRange, fmt::format("offset {} has been replaced", at.value())}));
+  log.chain.position = at.next();
+  co_return Result<void>();
 }
 
 // Advances past buffered links that count and come from an append() of this object that failed. Returns whether there are any.
