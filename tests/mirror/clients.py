@@ -33,6 +33,9 @@ VERSIONS = {
     "OffsetCommit": 7,
     "OffsetFetch": 5,
     "Produce": 8,
+    # These need Kafka 4.
+    "AlterShareGroupOffsets": 0,
+    "DescribeShareGroupOffsets": 0,
 }
 CORRUPT_MESSAGE, POLICY_VIOLATION = 2, 44
 # A topic, leader, controller or coordinator is not ready yet.

@@ -1,5 +1,6 @@
 """Mirrors between real clusters, and a comparison of their logs that does not depend on `weir mirror verify`."""
 
+import collections
 import hashlib
 import json
 import re
@@ -21,6 +22,10 @@ FAST_CLEANUP = (
 COMPACTED = ("cleanup.policy=compact", "segment.ms=50", "min.cleanable.dirty.ratio=0")
 # For conditions that take seconds and are expensive to check.
 SLOW_POLL_SECONDS = (0.1, 1)
+CATALOG = "__weir_sql_catalog"
+
+# `forks` has (offset, end of the original) for each partition, by topic.
+Recovery = collections.namedtuple("Recovery", "number kind has_sql forks")
 
 
 def wait(read, *expected, what=None):
@@ -106,6 +111,27 @@ def table_of(client, topic):
     return {key: value for key, value in newest.items() if value is not None}
 
 
+def sql_topics(client):
+    """The IDs of the topics of the catalog and the jobs."""
+    topics = client.call("Metadata", Topics=None)["Topics"]
+    return {one["Name"]: one["TopicId"] for one in topics if re.fullmatch(r"__weir_sql_(catalog|job_\d+)", one["Name"])}
+
+
+def recoveries(client):
+    """The records of promotions, oldest first, as docs/formats/recovery.md describes them."""
+    resource = {"ResourceType": 4, "ResourceName": "", "ConfigurationKeys": ["weir.recovery.state"]}
+    entries = {one["Name"]: one["Value"] for one in client.call("DescribeConfigs", Resources=[resource])["Results"][0]["Configs"]}
+    found = []
+    for key in filter(re.compile(r"weir\.recovery\.state\.[^.]+").fullmatch, entries):
+        header = dict(line.split("=", 1) for line in entries[key].splitlines())
+        forks = {
+            re.match("name=(.*)", topic)[1]: [tuple(map(int, one)) for one in re.findall(r"at=(\d+).*end=(-?\d+)", topic)]
+            for topic in entries[f"{key}.forks.000000"].strip().split("\n\n")
+        }
+        found.append(Recovery(int(header["number"]), ("clean", "forced")[int(header["kind"])], header["sql"] == "1", forks))
+    return sorted(found)
+
+
 def registry(client, path, body=None, method=None):
     data = body and json.dumps(body).encode()
     request = urllib.request.Request(
@@ -137,6 +163,11 @@ class Mirror:
         if done.returncode != 0:
             raise Failure(f"weir mirror {verb} exited with {done.returncode}: {done.stdout}{done.stderr}")
         return done.stdout
+
+    def fails(self, text, verb, *options):
+        done = self.run(verb, *options)
+        if done.returncode == 0 or text not in done.stderr:
+            raise Failure(f"weir mirror {verb} did not fail with {text!r}: {done.stdout}{done.stderr}")
 
     def create(self, *options, address=None):
         self.command("create", "--from", address or self.source.server.bootstrap, *options)

@@ -38,7 +38,7 @@ class CommandsTest(MirrorTest):
         )
         for query, row in {
             "* FROM total": "3",
-            "mirror, state, lag_records FROM weir.mirrors": "old|mirroring|0",
+            "mirror, state, lag_records FROM weir.mirrors": "old|error|0",
             "end_offset, source_end_offset FROM weir.mirror_partitions WHERE topic = 'numbers'": "2|2",
             "name FROM weir.mirror_skipped WHERE needs_attention": "taken",
         }.items():

@@ -108,6 +108,6 @@ class CopyTest(MirrorTest):
         mirror.wait_until_equal("healthy")
         mirror.wait_for_error("regrown", "diverge")
         mirror.wait_for_error("recreated", "ID")
-        mirror.wait_for_error("deleted", "delete")
+        wait(lambda: mirror.partition_status("deleted")["error"], None)
         self.assertEqual([log_of(target, topic) for topic in changed], before)
         self.assertEqual(mirror.run("verify", "--topic", "regrown").returncode, 1)

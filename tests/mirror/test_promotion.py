@@ -3,7 +3,7 @@
 import signal
 
 from clients import Producer, wire
-from mirrored import FAST_CLEANUP, Mirror, MirrorTest, log_of, wait, write_with_ids_of
+from mirrored import FAST_CLEANUP, Mirror, MirrorTest, log_of, recoveries, wait, write_with_ids_of
 
 MONTH_MS = 30 * 86_400_000
 
@@ -29,6 +29,9 @@ class PromotionTest(MirrorTest):
         source.alter("events", "max.message.bytes=123456")
         mirror.promote()
         mirror.wait_until_equal("events", "archive")
+        self.assertEqual(
+            [(one.kind, one.forks) for one in recoveries(target)], [("clean", {"archive": [(1, 1)], "events": [(4, 4)]})]
+        )
         self.assertEqual([target.committed(group, "events").offset for group in ("local", "readers")], [1, 4])
         self.assertEqual(target.config("events")["max.message.bytes"], "123456")
 

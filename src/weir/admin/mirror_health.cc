@@ -83,6 +83,7 @@ std::string_view mirror_partition_state(const MirrorStatus& mirror, const Mirror
                                         const MirrorPartitionStatus& partition) {
   if (partition.is_failed) return "failed";
   if (!partition.error.empty()) return "retrying";
+  if (topic.is_orphaned && topic.phase == MirrorPhase::kMirroring) return "orphaned";
   return mirror.definition.is_paused && topic.phase == MirrorPhase::kMirroring ? "paused" : phase_name(topic.phase);
 }
 
@@ -101,7 +102,8 @@ std::string mirror_json(const MirrorStatus& mirror, bool with_partitions) {
   json.field("lag", mirror.lag()).field("error", text(mirror.last_error())).field("synced_at", known(mirror.synced_at));
   json.field("groups", mirror.groups).field("acls", mirror.acls).key("options").begin_object();
   json.field("topics", text(definition.topics)).field("groups", text(definition.groups)).field("acls", definition.copies_acls);
-  json.field("registry", text(definition.registry)).field("throttle", definition.throttle_bytes).end_object();
+  json.field("registry", text(definition.registry)).field("throttle", definition.throttle_bytes);
+  json.field("sql", definition.copies_sql).end_object();
   json.key("warnings").array(mirror_warnings(mirror)).key("skipped").begin_array();
   for (const MirrorSkip& skip : mirror.skipped) {
     json.begin_object().field("kind", skip.kind).field("name", skip.name).field("reason", skip.reason);

@@ -16,7 +16,7 @@ void check_mirrors(const Result<std::vector<MirrorStatus>>& mirrors, Findings& f
 
 // The warnings of the mirror and of its partitions.
 std::vector<std::string> mirror_warnings(const MirrorStatus& mirror);
-// failed, retrying, paused, or the phase of the topic.
+// failed, retrying, orphaned, paused, or the phase of the topic.
 std::string_view mirror_partition_state(const MirrorStatus& mirror, const MirrorTopicStatus& topic,
                                         const MirrorPartitionStatus& partition);
 std::string_view mirror_topic_state(const MirrorStatus& mirror, const MirrorTopicStatus& topic);

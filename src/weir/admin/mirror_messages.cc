@@ -11,6 +11,8 @@ void visit_fields(auto& field, MirrorArguments& arguments) {
   field("definition", arguments.definition);
   field("truncate", arguments.create.may_truncate);
   field("replace", arguments.create.replaces);
+  field("pause_failback", arguments.create.pauses_failback);
+  field("no_sql_objects", arguments.create.has_no_sql_objects);
   field("topics", arguments.topics);
   field("force", arguments.is_forced);
 }
@@ -19,6 +21,7 @@ void visit_fields(auto& field, MirrorTopicStatus& topic) {
   field("name", topic.name);
   field("phase", topic.phase);
   field("partition", topic.partitions);
+  field("orphaned", topic.is_orphaned);
 }
 
 void visit_fields(auto& field, MirrorStatus& status) {

@@ -45,6 +45,7 @@ void visit_fields(auto& field, MirrorSkip& skip) {
   field("name", skip.name);
   field("reason", skip.reason);
   field("attention", skip.needs_attention);
+  field("error", skip.is_error);
 }
 
 protocol::DescribeConfigsRequest mirror_status_request(int8_t type, std::string name);

@@ -131,7 +131,9 @@ std::string MirrorStatus::last_error() const {
       if (!one.error.empty()) return fmt::format("{}-{}: {}", topic.name, one.partition, one.error);
     }
   }
-  return {};
+  const auto skip = std::ranges::find_if(skipped, &MirrorSkip::is_error);
+  if (skip == skipped.end() || definition.is_promoted) return {};
+  return fmt::format("{} {} is not copied: {}", skip->kind, skip->name, skip->reason);
 }
 
 std::string_view MirrorStatus::state() const {

@@ -35,6 +35,7 @@ struct MirrorTopicStatus {
   std::string name;
   MirrorPhase phase = MirrorPhase::kMirroring;
   std::vector<MirrorPartitionStatus> partitions;  // empty once promoted
+  bool is_orphaned = false;                       // the source has deleted it
 
   std::optional<int64_t> lag() const;  // null if that of any partition is unknown
 };
@@ -45,6 +46,7 @@ struct MirrorSkip {
   std::string name;
   std::string reason;
   bool needs_attention = false;  // false if it follows from the definition or the design
+  bool is_error = false;         // a selected topic, or a change of one, is not copied
 
   friend bool operator==(const MirrorSkip&, const MirrorSkip&) = default;
 };
@@ -63,7 +65,7 @@ struct MirrorStatus {
   // comparing, promoting, promoted, paused, error, starting or mirroring
   std::string_view state() const;
   std::optional<int64_t> lag() const;
-  // `error`, or the first error of a partition with its name; empty if there is none.
+  // `error`, the first error of a partition with its name, or the first of `skipped`; empty if there is none.
   std::string last_error() const;
 };
 
@@ -82,6 +84,9 @@ inline constexpr std::string_view kRegistryOptionPrefix = "schema.registry.";
 struct CreateMirrorOptions {
   bool may_truncate = false;  // also attach topics that were promoted here later than on the source
   bool replaces = false;      // change the definition of an existing mirror of the same source cluster
+
+  bool pauses_failback = false;     // a new mirror that attaches topics begins paused
+  bool has_no_sql_objects = false;  // so a mirror that copies SQL may replace this cluster's catalog
 };
 
 // Checks the source, stores the mirror and creates its topics. Errors: also kDuplicateResource.

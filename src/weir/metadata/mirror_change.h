@@ -19,6 +19,7 @@ struct MirrorChange {
     kSyncAcls,        // `added_acls` and `removed_acls`
     kSavePartitions,  // `updates`; needs no mirror
     kSaveFindings,    // `config` has the text of each changed part
+    kDropSqlTopic,    // deletes the one of `topics`, if its local ID is `source_id`
   };
 
   Kind kind = Kind::kSavePartitions;
@@ -27,7 +28,7 @@ struct MirrorChange {
   MirrorDefinition definition = {};
   std::vector<MirrorTopic> topics = {};
   int32_t partitions = 0;
-  TextMap config = {};  // all mirrored options that are to be set
+  TextMap config = {};  // all mirrored options that are to be set, and the local ones that are set if they are missing
   MirrorPhase phase = MirrorPhase::kMirroring;
   std::vector<Acl> added_acls = {};
   std::vector<Uuid> removed_acls = {};

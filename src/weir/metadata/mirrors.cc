@@ -107,6 +107,8 @@ bool is_mirrored_option(std::string_view name) {
   return true;
 }
 
+bool is_mirrored_sql_topic(std::string_view name) { return is_sql_log_topic(name) || name.starts_with(kCheckpointTopicPrefix); }
+
 BrokerId mirror_coordinator(const MetadataImage& image) {
   if (image.is_alive(image.controller_id)) return image.controller_id;
   for (const auto& [id, broker] : image.brokers) {

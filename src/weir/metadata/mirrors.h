@@ -49,6 +49,9 @@ Result<void> check_not_mirrored(const MetadataImage& image, Uuid topic_id);
 
 // Whether a topic option follows the source. The others, for replication, throttles, flushing and tiered storage, are local.
 bool is_mirrored_option(std::string_view name);
+// Whether a topic is copied only with MirrorDefinition::copies_sql: the catalog, the log of a job, or the checkpoints of a
+// source.
+bool is_mirrored_sql_topic(std::string_view name);
 
 // The broker that synchronizes all mirrors and executes their commands: the active controller if it is a broker, otherwise the
 // unfenced broker with the lowest ID. kNoBroker if there is none.

@@ -112,6 +112,20 @@ Result<void> Source::check_cluster_id() const {
                           definition_.source_cluster_id));
 }
 
+Task<Result<std::set<std::string>>> Source::find_absent_topics(std::vector<std::string> names, rpc::Patience patience) {
+  std::set<std::string> absent;
+  if (names.empty()) co_return absent;
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  for (std::string& name : names) request.topics->push_back({.name = std::move(name)});
+  WEIR_CO_TRY(const auto response, co_await cluster_.call_any(std::move(request), patience));
+  if (response.cluster_id.value_or("") != definition_.source_cluster_id) co_return absent;
+  for (const auto& topic : response.topics) {
+    if (topic.error_code == ErrorCode::kUnknownTopicOrPartition) absent.insert(topic.name.value_or(""));
+  }
+  co_return absent;
+}
+
 Task<Result<SourceConfig>> SourceFactory::registry_options(MirrorDefinition definition) {
   SourceConfig config;
   for (const auto& option : definition.source_config) {
@@ -123,7 +137,7 @@ Task<Result<SourceConfig>> SourceFactory::registry_options(MirrorDefinition defi
   co_return config;
 }
 
-Task<Result<std::unique_ptr<Source>>> SourceFactory::open(MirrorDefinition definition) {
+Task<Result<std::unique_ptr<Source>>> SourceFactory::open(MirrorDefinition definition, std::vector<runtime::Endpoint> brokers) {
   SourceConfig config;
   for (const auto& option : definition.source_config) {
     const std::string& name = option.first;
@@ -143,6 +157,12 @@ Task<Result<std::unique_ptr<Source>>> SourceFactory::open(MirrorDefinition defin
   client::ClientOptions options;
   WEIR_CO_TRY(options.bootstrap, client::parse_bootstrap(definition.bootstrap));
   if (options.bootstrap.empty()) co_return invalid_source("the source has no address");
+  // A lost broker costs a timeout, so the next client must not try them in the same order.
+  const uint64_t first = brokers.empty() ? 0 : context_.env().random.word() % brokers.size();
+  for (size_t i = 0; i < brokers.size(); ++i) {
+    const runtime::Endpoint& address = brokers[(first + i) % brokers.size()];
+    if (std::ranges::count(options.bootstrap, address) == 0) options.bootstrap.push_back(address);
+  }
   options.client_id = config.try_emplace("client.id", "weir-mirror-" + definition.name).first->second;
   if (security.starts_with("SASL_")) {
     WEIR_CO_TRY(const auto identity, source_identity(config));

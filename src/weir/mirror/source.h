@@ -8,6 +8,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "weir/client/cluster.h"
 #include "weir/protocol/weir/mirror_state.h"
@@ -35,6 +36,8 @@ class Source {
   bool is_for(const MirrorDefinition& definition) const;
   // Call it after a Metadata request. Errors: kInconsistentClusterId.
   Result<void> check_cluster_id() const;
+  // Those of `names` that the source confirms not to have. A topic that it hides from the user is not among them.
+  Task<Result<std::set<std::string>>> find_absent_topics(std::vector<std::string> names, rpc::Patience patience);
 
  private:
   MirrorDefinition definition_;
@@ -48,7 +51,8 @@ class SourceFactory {
   explicit SourceFactory(connect::Context& context, runtime::ShardPool* shards = nullptr) : context_(context), shards_(shards) {}
 
   // Does not connect. Errors: kInvalidConfig, kPermissionDenied, kUnavailable (a secret is missing). None contains a secret.
-  Task<Result<std::unique_ptr<Source>>> open(MirrorDefinition definition);
+  // `brokers` are tried after the addresses of the definition.
+  Task<Result<std::unique_ptr<Source>>> open(MirrorDefinition definition, std::vector<runtime::Endpoint> brokers = {});
   // The options for definition.registry, without their prefix. Errors: as above.
   Task<Result<SourceConfig>> registry_options(MirrorDefinition definition);
   connect::Context& context() { return context_; }

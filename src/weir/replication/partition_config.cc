@@ -67,7 +67,8 @@ PartitionConfig partition_config(const metadata::ConfigContext& context, const m
     if (mirror->is_read_only()) {
       result.mirror = std::make_shared<const MirrorTopic>(*mirror);
       result.log.is_mirrored = true;
-      result.log.retention_ms = result.log.retention_bytes = -1;  // the log start offset follows the source's
+      // The log start offset follows the source's.
+      if (!mirror->is_orphaned) result.log.retention_ms = result.log.retention_bytes = -1;
     }
   }
   return result;

@@ -5,10 +5,13 @@
 
 #include "weir/admin/findings.h"
 #include "weir/backup/run.h"
+#include "weir/base/weir_topics.h"
 #include "weir/cli/mirror/mirror.h"
 #include "weir/cli/mirror/schemas.h"
+#include "weir/cli/mirror/sql_objects.h"
 #include "weir/command/when.h"
 #include "weir/http/url.h"
+#include "weir/runtime/private_file.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::cli {
@@ -25,6 +28,7 @@ usage: weir mirror create NAME --from HOST:PORT[,HOST:PORT...] [options]
   --topics REGEX              topics to copy, including later ones (default: all except __*)
   --groups REGEX              groups whose offsets to copy (default: all)
   --acls                      also copy ACLs
+  --sql                       also copy the SQL objects and their state; needs a superuser on both clusters
   --registry URL              import schemas from this registry, instead of mirroring the topic _schemas
   --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*; brokers read it
                               like --source-config
@@ -41,6 +45,7 @@ become read-only, and only the difference is copied.
 examples
   weir mirror create old --from kafka1:9092
   weir mirror create old --from kafka1:9093 --source-config /etc/weir/secrets/old.properties --acls
+  weir mirror create primary --from primary1:9092 --sql --acls
   weir mirror create back --from standby1:9092 --truncate
 )";
 
@@ -54,6 +59,7 @@ struct MirrorCreateArgs : MirrorArgs {
   std::string registry_config;
   std::string backup_dir;
   uint64_t throttle = 0;
+  std::string sql_definitions;  // of this cluster, with --sql
 };
 
 // Adds the whole registry, so that the saved records can be decoded without this cluster.
@@ -64,6 +70,19 @@ Task<Result<void>> add_registry_to_backup(ClientContext& context, backup::Backup
   if (std::ranges::count(saved->topics, name) == 0) saved->topics.push_back(name);
   saved->tails[{name, PartitionIndex(0)}] = Offset(0);
   co_return Result<void>();
+}
+
+Task<Result<void>> write_truncation_backup(ClientContext& context, backup::BackupArgs saved, std::string sql_definitions) {
+  if (!saved.tails.empty()) {
+    WEIR_CO_CHECK(co_await add_registry_to_backup(context, &saved));
+    WEIR_CO_CHECK(co_await backup::run_backup(context, saved));
+  }
+  WEIR_CO_CHECK(co_await context.env.disk.create_directories(saved.dir));
+  if (sql_definitions.empty()) co_return Result<void>();
+  const std::string path = saved.dir + "/objects.sql";
+  const Result<runtime::DirEntry> earlier = co_await context.env.disk.stat(path);
+  if (earlier) co_return fail(ErrorCode::kAlreadyExists, path + " already exists\nspecify a new directory with --backup-dir");
+  co_return co_await runtime::write_private_file(context.env.disk, path, to_bytes(sql_definitions));
 }
 
 // Saves the local records that the source lacks. Returns whether there are any.
@@ -77,9 +96,11 @@ Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCr
     for (const admin::MirrorPartitionStatus& one : topic.partitions) {
       const std::string name = fmt::format("{}-{}", topic.name, one.partition.value());
       if (needs_truncation(topic, one) && (is_attached || args->options.may_truncate)) {
+        ranges.push_back(fmt::format("{} (offsets {} to {})", name, one.common_end.value(), one.local_end.value() - 1));
+        // A part of SQL state cannot be restored. The definitions are saved instead.
+        if (is_sql_log_topic(topic.name) || topic.name.starts_with(kCheckpointTopicPrefix)) continue;
         if (saved.topics.empty() || saved.topics.back() != topic.name) saved.topics.push_back(topic.name);
         saved.tails[{topic.name, one.partition}] = one.common_end;
-        ranges.push_back(fmt::format("{} (offsets {} to {})", name, one.common_end.value(), one.local_end.value() - 1));
       } else if (is_attached && one.is_failed) {
         co_return fail(ErrorCode::kInvalidConfig, fmt::format("cannot compare {} with the source: {}", name, one.error));
       }
@@ -97,13 +118,14 @@ Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCr
     saved.dir = args->name + "-truncated-" + time;
   }
   const bool truncates_schemas = std::ranges::count(saved.topics, registry::kSchemasTopic) > 0;
-  WEIR_CO_CHECK(co_await add_registry_to_backup(context, &saved));
-  if (const Result<void> done = co_await backup::run_backup(context, saved); !done)
+  if (const Result<void> done = co_await write_truncation_backup(context, saved, args->sql_definitions); !done)
     co_return fail(done.error().within("nothing was truncated, because the backup failed"));
   command::report(
       fmt::format("truncating {}\nthe records are saved in {}\ncommitted offsets in these ranges are lowered, and compacted "
                   "partitions among them are copied again in full",
                   admin::some_names(ranges), saved.dir));
+  if (!args->sql_definitions.empty())
+    command::report_hint("the SQL objects and their state become those of the source; the former definitions are in objects.sql");
   if (truncates_schemas)
     command::report_warning(
         "the truncated schemas are only in the backup now; unless the source was promoted with --force, their IDs may stand for "
@@ -122,10 +144,20 @@ Task<Result<admin::MirrorStatus>> wait_for_first_fetches(ClientContext& context,
   runtime::Executor& executor = context.env.executor;
   for (const MonoTime limit = executor.now() + kFirstFetchWaitMax;;) {
     WEIR_CO_TRY(admin::MirrorStatus mirror, co_await find_mirror(context, name));
-    if (executor.now() >= limit || (mirror.state() != "starting" && std::ranges::all_of(mirror.topics, has_begun)))
+    if (executor.now() >= limit || mirror.state() == "paused" ||
+        (mirror.state() != "starting" && std::ranges::all_of(mirror.topics, has_begun)))
       co_return mirror;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + 100ms, context.stop));
   }
+}
+
+// A failback begins paused, so that no alert or sink of this cluster sees a copied record before they are checked.
+Task<Result<void>> resume_failback(ClientContext& context, std::string name) {
+  WEIR_CO_TRY(const admin::MirrorStatus mirror, co_await find_mirror(context, name));
+  if (!mirror.definition.is_paused) co_return Result<void>();
+  const bool would_repeat = co_await warn_about_repeating_outputs(context, &mirror);
+  if (would_repeat) co_return Result<void>();
+  co_return co_await admin::resume_mirror(context.cluster, name, context.patience());
 }
 
 Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
@@ -144,6 +176,11 @@ Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
     WEIR_CO_TRY(SourceConfig options, read_registry_config(args.registry_config));
     definition.source_config.merge(options);
   }
+  if (definition.copies_sql) {
+    WEIR_CO_TRY(args.sql_definitions, co_await read_sql_definitions(context));
+    args.options.has_no_sql_objects = args.sql_definitions.empty();
+  }
+  args.options.pauses_failback = !definition.copies_sql && !args.options.replaces;
   WEIR_CO_CHECK(co_await admin::create_mirror(context.cluster, definition, args.options, context.patience()));
 
   const Result<bool> is_divergent = co_await save_divergent_records(context, &args);
@@ -153,6 +190,7 @@ Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
   }
   if (!is_divergent) co_return fail(is_divergent.error());
   if (*is_divergent) WEIR_CO_CHECK(co_await admin::truncate_mirror(context.cluster, args.name, context.patience()));
+  if (args.options.pauses_failback) WEIR_CO_CHECK(co_await resume_failback(context, args.name));
 
   WEIR_CO_TRY(admin::MirrorStatus mirror, co_await wait_for_first_fetches(context, args.name));
   co_await replace_unused_registry(context, &mirror);
@@ -168,6 +206,7 @@ std::function<int()> declare_mirror_create(command::OptionList& options) {
   options.text("--topics", args->definition.topics);
   options.text("--groups", args->definition.groups);
   options.flag("--acls", args->definition.copies_acls);
+  options.flag("--sql", args->definition.copies_sql);
   const command::Option url = options.text("--registry", args->definition.registry);
   options.text("--registry-config", args->registry_config).needs(url);
   options.bytes("--throttle", args->throttle, uint64_t{1} << 40);

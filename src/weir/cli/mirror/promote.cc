@@ -4,6 +4,7 @@
 #include "weir/admin/mirror_health.h"
 #include "weir/base/amounts.h"
 #include "weir/cli/mirror/mirror.h"
+#include "weir/cli/mirror/sql_objects.h"
 #include "weir/codec/json_writer.h"
 
 namespace weir::cli {
@@ -14,7 +15,8 @@ constexpr std::string_view kMirrorPromotePage = R"(weir mirror promote: stop cop
 usage: weir mirror promote NAME [options]
 
 Stop the source's producers and consumers first. The command waits until the source has had no new record for 5 seconds,
-everything is copied, and no transaction is open. If it is interrupted, run it again.
+everything is copied, and no transaction is open. If it is interrupted, run it again. For a mirror with --sql, also set
+weir.sql.hold=true on the source.
 
   --topics REGEX              promote only these topics; the others are still copied
   --force                     do not wait for the source: give up the lag, and abort open transactions
@@ -58,6 +60,11 @@ Task<Result<void>> promote_mirror_topics(ClientContext& context, MirrorPromoteAr
   WEIR_CO_TRY(const admin::MirrorStatus promoted, co_await admin::promote_mirror(context.cluster, args.name, options, patience));
   print_promotion(args, promoted);
   warn_about_omissions(promoted);
+  if (!promoted.definition.copies_sql) co_await warn_about_moved_tables(context, &promoted);
+  if (args.cluster.json) co_return Result<void>();
+  fmt::print(
+      "{}weir recovery status lists what may be lost or repeated\n",
+      promoted.definition.copies_sql ? "" : "SQL objects and their state were not copied, because the mirror has no --sql\n");
   co_return Result<void>();
 }
 

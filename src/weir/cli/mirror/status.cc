@@ -48,6 +48,9 @@ std::vector<std::string> mirror_error_lines(const admin::MirrorStatus& mirror) {
   }
   std::vector<std::string> lines;
   if (!mirror.error.empty()) lines.push_back(mirror.error);
+  for (const admin::MirrorSkip& skip : mirror.skipped) {
+    if (skip.is_error && !mirror.definition.is_promoted) errors["not completely copied; see below"].push_back(skip.name);
+  }
   for (const auto& [error, names] : errors) lines.push_back(admin::some_names(names) + ": " + error);
   return lines;
 }
@@ -86,6 +89,7 @@ void print_mirror(const admin::MirrorStatus& mirror, bool is_json) {
   if (definition.throttle_bytes > 0)
     fmt::print("throttled to {}/s per broker\n", bytes_text(static_cast<double>(definition.throttle_bytes)));
   if (!definition.registry.empty()) fmt::print("schemas from {}\n", command::printable(definition.registry));
+  if (definition.copies_sql) fmt::print("with SQL objects and their state\n");
   command::Table table({"TOPIC", "STATE", ">PARTITIONS", ">LAG"});
   for (const admin::MirrorTopicStatus& topic : mirror.topics) {
     const bool is_promoted = topic.phase == MirrorPhase::kPromoted;

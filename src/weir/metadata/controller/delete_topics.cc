@@ -4,6 +4,7 @@
 
 #include "weir/protocol/weir/tier_state.h"
 #include "weir/metadata/controller/topics.h"
+#include "weir/metadata/mirror_partition.h"
 #include "weir/metadata/mirrors.h"
 
 namespace weir::metadata {
@@ -53,10 +54,15 @@ class Deleter {
       return answer(not_deleted(asked, by_id ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition));
     }
     if (const std::optional<MirrorTopic> state = find_mirror_topic(context_.image, topic->id)) {
-      if (state->is_read_only()) return answer(not_deleted(asked, ErrorCode::kPolicyViolation, read_only_error(*state).message()));
-      // While the mirror exists, the state keeps it from creating the topic again.
+      const bool is_orphan = state->is_orphaned && state->phase == MirrorPhase::kMirroring;
+      if (state->is_read_only() && !is_orphan)
+        return answer(not_deleted(asked, ErrorCode::kPolicyViolation, read_only_error(*state).message()));
+      // While the mirror exists, the state of a promoted topic keeps it from creating the topic again.
       const std::optional<MirrorDefinition> mirror = find_mirror(context_.image, state->mirror);
-      if (!mirror || mirror->id != state->mirror_id) set_cluster_wide(std::string(kMirrorTopicPrefix) + topic->id.text(), std::nullopt);
+      if (is_orphan || !mirror || mirror->id != state->mirror_id)
+        set_cluster_wide(std::string(kMirrorTopicPrefix) + topic->id.text(), std::nullopt);
+      for (int32_t i = 0; is_orphan && i < topic->partition_count(); ++i)
+        set_cluster_wide(mirror_partition_key(topic->id, PartitionIndex(i)), std::nullopt);
     }
     Deleted result;
     result.name = topic->name;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/topic_name.h"
+#include "weir/base/weir_topics.h"
 #include "weir/metadata/controller/acls.h"
 #include "weir/metadata/controller/configs.h"
 #include "weir/metadata/controller/draft.h"
@@ -66,6 +67,8 @@ class MirrorEditor {
     if (change_.kind == kUpdate) return define();
     if (change_.kind == kSyncAcls) return sync_acls();
     if (change_.kind == kSyncTopic && change_.topics.size() == 1) return sync_topic(change_.topics.front());
+    if (change_.kind == kDropSqlTopic && change_.topics.size() == 1 && stored->copies_sql)
+      return drop_sql_topic(change_.topics.front());
     return fail(ErrorCode::kInvalidRequest, "unknown change of a mirror");
   }
 
@@ -175,6 +178,7 @@ class MirrorEditor {
       if (state.phase == change_.phase) continue;
       if (state.phase_epoch != seen.phase_epoch || !is_phase_transition(state.phase, change_.phase)) return outdated(seen.name);
       state.phase = change_.phase;
+      if (state.phase == MirrorPhase::kStopping) state.is_clean = seen.is_clean;
       state.phase_epoch = raise_epochs(id);
       state.generation = state.source_generation;
       if (state.phase == MirrorPhase::kPromoted) {
@@ -196,6 +200,8 @@ class MirrorEditor {
     auto& [id, state] = found;
     if (state.phase != MirrorPhase::kMirroring) return outdated(wanted.name);
     state.generation = state.source_generation = wanted.source_generation;
+    // The new epoch makes the replicas apply the other retention.
+    if (std::exchange(state.is_orphaned, wanted.is_orphaned) != wanted.is_orphaned) raise_epochs(id);
     store(id, state);
     if (change_.partitions > image().topic(id)->partition_count()) {
       protocol::CreatePartitionsRequest::CreatePartitionsTopic growth;
@@ -211,12 +217,30 @@ class MirrorEditor {
     return configure({ConfigResourceType::kTopic, wanted.name});
   }
 
+  Result<void> drop_sql_topic(const MirrorTopic& seen) {
+    const Uuid id = seen.source_id;
+    if (image().topic(id) == nullptr) return {};
+    const std::optional<MirrorTopic> state = find_mirror_topic(image(), id);
+    const bool is_in_use =
+        state && state->is_read_only() && (state->mirror_id != change_.mirror_id || state->phase != MirrorPhase::kMirroring);
+    if (is_in_use || !is_mirrored_sql_topic(image().topic(id)->name)) return outdated(seen.name);
+    forget_partitions(id);
+    set_state(key_of(kMirrorTopicPrefix, id), std::nullopt);
+    draft_.add(protocol::RemoveTopicRecord{id});
+    return {};
+  }
+
   Result<void> create_topic(const MirrorTopic& wanted) {
     protocol::CreateTopicsRequest request;
     auto& topic = request.topics.emplace_back();
     topic.name = wanted.name;
     topic.num_partitions = change_.partitions;
     topic.replication_factor = -1;
+    // As in chain/log_topic.cc. InternalReplicas adds the replicas, and raises the minimum once three are in sync.
+    if (is_sql_log_topic(wanted.name)) {
+      topic.configs.push_back({.name = "unclean.leader.election.enable", .value = "false"});
+      topic.configs.push_back({.name = "min.insync.replicas", .value = "1"});
+    }
     auto decision = create_topics(draft_.context(), request);
     const auto& result = decision.response.topics.front();
     if (result.error_code != ErrorCode::kNone) return fail(result.error_code, result.error_message.value_or(""));
@@ -236,14 +260,34 @@ class MirrorEditor {
     return {};
   }
 
+  // The options of tiered storage are local, but must not keep the topic from following a shorter retention of the source.
+  void fit_tier_options(const ConfigResource& resource) {
+    const auto number = [&](const std::string& name) {
+      return effective_topic_number(draft_.context().configs(), image().config(resource), name);
+    };
+    if (!image().config(resource).contains("remote.storage.enable") || number("remote.storage.enable") == 0) return;
+    for (const std::string unit : {"ms", "bytes"}) {
+      const int64_t total = number("retention." + unit);
+      const int64_t local = number("local.retention." + unit);  // -1: unlimited; -2: the same as the total
+      const bool exceeds = total >= 0 && (local == -1 || local > total);
+      if (local != -2 && local != total && (exceeds || number("remote.log.copy.disable") != 0))
+        set(resource, "local.retention." + unit, std::to_string(total));
+      if (total >= 0 && number("remote.copy.lag." + unit) > total)
+        set(resource, "remote.copy.lag." + unit, std::to_string(total));
+    }
+  }
+
   Result<void> configure(const ConfigResource& resource) {
+    const size_t earlier_records = draft_.size();
     const ConfigMap before = image().config(resource);
     for (const auto& [name, value] : before) {
       if (is_mirrored_option(name) && !change_.config.contains(name)) set(resource, name, std::nullopt);
     }
     for (const auto& [name, value] : change_.config) {
-      if (is_mirrored_option(name)) set(resource, name, value);
+      if (is_mirrored_option(name) || !before.contains(name)) set(resource, name, value);
     }
+    if (draft_.size() == earlier_records) return {};
+    fit_tier_options(resource);
     WEIR_CHECK(check_topic_overrides(draft_.context(), image().config(resource)));
     return check_tier_configs(draft_.context().configs(), resource, image().config(resource));
   }

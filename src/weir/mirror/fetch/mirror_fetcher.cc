@@ -4,6 +4,7 @@
 
 #include "weir/admin/partitions.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/mirror/source_brokers.h"
 
 namespace weir::mirror {
 namespace {
@@ -18,8 +19,7 @@ constexpr size_t kPartitionsPerSaveMax = 500;
 Result<const client::Partition*> find_source_partition(const std::vector<client::TopicPtr>& topics, const PartitionCopy& copy) {
   const client::Topic* const topic = admin::find_topic(topics, copy.key().topic);
   if (topic == nullptr)
-    return fail(ErrorCode::kUnknownTopicOrPartition,
-                "the source has deleted the topic, or its user lacks the Read permission on it");
+    return fail(ErrorCode::kTopicAuthorizationFailed, "the source does not list the topic; its user needs the Read permission");
   if (const Uuid id = copy.topic().source_id; !id.is_zero() && topic->id != id) {
     return fail(ErrorCode::kInconsistentTopicId,
                 fmt::format("the source has created the topic again: its topic ID is {} instead of {}", topic->id, id));
@@ -101,7 +101,9 @@ Task<void> MirrorFetcher::follow_source(std::shared_ptr<MirrorFetcher> self) {
 // Returns when the source fails, has changed, or is no longer needed.
 Task<Result<void>> MirrorFetcher::use_source() {
   runtime::Executor& executor = context_.services.env.executor;
-  WEIR_CO_TRY(const std::unique_ptr<Source> source, co_await context_.services.sources.open(context_.definition));
+  WEIR_CO_TRY(
+      const std::unique_ptr<Source> source,
+      co_await context_.services.sources.open(context_.definition, stored_source_brokers(*context_.image, context_.definition)));
   const runtime::StopToken stop = source_stop_.token();
   std::map<BrokerId, SourceSession> sessions;
   runtime::TaskGroup tasks(executor);
@@ -140,12 +142,16 @@ Task<Result<void>> MirrorFetcher::find_leaders(Source& source) {
   // Unlike refresh(), this reports a source that is down at once.
   const Result<rpc::ConnectionPtr> reached = co_await source.cluster().any_broker(patience);
   if (!reached) co_return fail(reached.error().code(), "cannot reach the source: " + admin::reason_of(reached.error()));
-  WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await source.cluster().refresh(std::move(names), patience));
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await source.cluster().refresh(names, patience));
   WEIR_CO_CHECK(source.check_cluster_id());
+  std::erase_if(names, [&](const std::string& name) { return admin::find_topic(topics, name) != nullptr; });
+  WEIR_CO_TRY(const std::set<std::string> absent, co_await source.find_absent_topics(std::move(names), patience));
   for (const auto& copy : copies) {
     const Result<const client::Partition*> partition = find_source_partition(topics, *copy);
     if (partition)
       copy->set_source_leader((*partition)->leader, (*partition)->leader_epoch);
+    else if (absent.contains(copy->key().topic))
+      copy->on_source_absent();
     else
       copy->on_error(partition.error());
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/weir_topics.h"
 #include "weir/mirror/reserved_ids.h"
 #include "weir/record/builder.h"
 #include "weir/record/control.h"
@@ -21,11 +22,12 @@ constexpr Duration kStartOffsetTimeout = 100ms;
 constexpr Duration kSourceEndSaveInterval = 60s;
 constexpr int64_t kCompletenessIntervalMsMin = 600'000;
 
-// These are normal during an election or after retention, and are reported only if they persist.
+// These are normal during an election, after retention or after a deletion, and are reported only if they persist.
 bool is_routine_source_error(ErrorCode code) {
   using enum ErrorCode;
   return code == kNotLeaderOrFollower || code == kLeaderNotAvailable || code == kFencedLeaderEpoch ||
-         code == kUnknownLeaderEpoch || code == kOffsetNotAvailable || code == kOffsetOutOfRange || code == kConnectionClosed;
+         code == kUnknownLeaderEpoch || code == kOffsetNotAvailable || code == kOffsetOutOfRange || code == kConnectionClosed ||
+         code == kUnknownTopicId || code == kUnknownTopicOrPartition;
 }
 
 bool is_lasting_source_error(ErrorCode code) {
@@ -91,6 +93,13 @@ bool PartitionCopy::must_restore_start(const replication::Partition& partition) 
                                metadata::effective_topic_number(local, config, "retention.bytes")};
   const int64_t bytes = log.local_start_offset() > log.start_offset() ? INT64_MAX : log.size_bytes();  // unknown if tiered
   return !policy->contains("delete") || !is_past_retention(limits, *missing_until_, bytes, context_.wall_ms());
+}
+
+// A chain is trimmed only to a complete cycle, so that cycle ends before any end offset that the source has had since.
+Offset PartitionCopy::followed_start(const replication::Partition& partition) {
+  if (!is_sql_log_topic(key_.topic)) return std::min(source_.start, partition.high_watermark());
+  if (next_trim_.start <= partition.log_start_offset()) next_trim_ = source_;
+  return partition.high_watermark() >= next_trim_.end ? next_trim_.start : partition.log_start_offset();
 }
 
 void PartitionCopy::reload() {
@@ -241,7 +250,7 @@ Task<bool> PartitionCopy::maintain() {
     co_return false;
   }
   if (partition->rules().keys_required) save_completeness();
-  const Offset start = std::min(source_.start, partition->high_watermark());
+  const Offset start = followed_start(*partition);
   if (start <= partition->log_start_offset()) co_return false;
   const Result<void> moved =
       co_await partition->log().advance_start_offset(start, start, Deadline::at(context_.now() + kStartOffsetTimeout));
@@ -299,6 +308,17 @@ void PartitionCopy::on_error(const Error& error) {
     warn(error.describe());
   }
   error_ = error;
+}
+
+void PartitionCopy::on_source_absent() {
+  if (topic_.phase == MirrorPhase::kAttached)
+    return on_error({ErrorCode::kInconsistentTopicId, "the source has deleted the topic"});
+  start_over();
+  source_leader_ = kNoBroker;
+  ready_at_ = context_.now() + kCopyBackoff.max;
+  if (!is_replaying()) replacement_.reset();
+  if (const replication::PartitionRef partition = pin()) source_ = {kNoOffset, partition->log_end_offset()};
+  clear_error();
 }
 
 Task<void> PartitionCopy::wait_written(Deadline deadline) {

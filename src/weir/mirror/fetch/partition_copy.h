@@ -21,6 +21,7 @@
 // - Nothing is appended until the comparison has succeeded, and it is repeated after every error.
 // - A response is used only if attempt() is the same as when it was requested.
 // - Records are removed only through a metadata::MirrorTruncation, or below the source's log start offset.
+// - The log of a SQL catalog or job keeps a complete cycle (docs/formats/chain.md) while it follows the source.
 // - A truncation takes effect in the next leader epoch, never in this one.
 // - The local records are truncated to the common end only in phase kTruncating, and markers are written only in kStopping.
 #pragma once
@@ -77,6 +78,8 @@ class PartitionCopy {
   LeaderEpoch source_leader_epoch() const { return source_leader_epoch_; }
   void set_source_leader(BrokerId leader, LeaderEpoch epoch);
   void on_error(const Error& error);
+  // The source has deleted the topic.
+  void on_source_absent();
 
   // `promotion_offset` is where MirrorTopic::source_promotion_epoch begins, or kNoOffset.
   void on_offsets(OffsetRange source, Offset promotion_offset);
@@ -116,6 +119,8 @@ class PartitionCopy {
   bool awaits_new_copy() const { return !stored_.is_attached && stored_.truncation.epoch != kNoLeaderEpoch; }
   bool lacks_start(const replication::Partition& partition) const;
   bool must_restore_start(const replication::Partition& partition) const;
+  // The offset to which the log start offset may advance.
+  Offset followed_start(const replication::Partition& partition);
   int64_t delete_retention_ms() const;
   void start_over();
   void clear_error();
@@ -168,6 +173,7 @@ class PartitionCopy {
   LeaderEpoch source_leader_epoch_ = kNoLeaderEpoch;
   LeaderEpoch last_source_epoch_ = kNoLeaderEpoch;  // of the last batch
   OffsetRange source_;
+  OffsetRange next_trim_{kNoOffset, kNoOffset};  // an earlier value of source_
   std::optional<CommonEndSearch> search_;
   Offset assumed_common_end_{0};              // applies if the logs have no equal record
   std::optional<TimestampMs> missing_until_;  // the time of the source's batch before the local log start offset

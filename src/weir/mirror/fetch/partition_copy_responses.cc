@@ -1,6 +1,7 @@
 // Applies the responses of the source to a PartitionCopy.
 #include <fmt/core.h>
 
+#include "weir/base/weir_topics.h"
 #include "weir/mirror/fetch/partition_copy.h"
 #include "weir/replication/mirror_truncation.h"
 
@@ -141,7 +142,7 @@ Task<void> PartitionCopy::on_response(Response response) {
   on_error(done.error());
   // Deleting records is how a full disk gets space.
   if (partition->log().is_disk_full() && topic_.phase == MirrorPhase::kMirroring && search_ && search_->is_done() && pin()) {
-    const Offset start = std::min(source_.start, partition->high_watermark());
+    const Offset start = followed_start(*partition);
     (void)co_await partition->log().advance_start_offset(start, start, Deadline::at(context_.now() + kLocalRetryInterval));
   }
 }
@@ -200,6 +201,12 @@ Result<void> PartitionCopy::append(replication::Partition& partition, const Shar
   // compaction has left it.
   if (first < end || (first == end && !stored_.is_attached)) {
     restart_at(first);
+  } else if (first > end && source_.start > end && is_sql_log_topic(key_.topic)) {
+    // The newer cycle replaces the deleted records, but only once it is complete.
+    if (is_empty)
+      restart_at(std::min(first, source_.start));
+    else
+      copy_again(partition, "the source has deleted the cycles that follow the copy");
   } else if (first > end && source_.start > end) {
     restart_at(std::min(first, source_.start), OffsetRange{end, source_.start});
   } else if (!is_empty && partition.rules().keys_required && must_copy_again(batches, end)) {

@@ -69,6 +69,12 @@ std::string encode_leader_report(const metadata::MetadataImage& image, std::stri
   return to_field_text(std::move(report));
 }
 
+std::vector<BrokerId> Destination::voters() const {
+  std::vector<BrokerId> ids{service.image()->controller_id};
+  for (const raft::Voter& voter : service.quorum().describe().voter_set) ids.push_back(voter.id);
+  return ids;
+}
+
 Task<Result<std::vector<Result<void>>>> Destination::apply_each(std::vector<metadata::MirrorChange> changes,
                                                                 runtime::StopToken stop) const {
   std::vector<Result<void>> outcomes;
@@ -120,7 +126,7 @@ Task<Result<void>> Destination::set_phases(const MirrorDefinition& mirror, metad
       changes.emplace_back(change_of(mirror, metadata::MirrorChange::Kind::kSetPhase)).phase = phase;
       partitions = 0;
     }
-    changes.back().topics.push_back(state);
+    changes.back().topics.emplace_back(state).is_clean = mirror.is_clean;
     partitions += topic.partition_count() + 1;
   }
   WEIR_CO_TRY(const auto outcomes, co_await apply_each(changes, stop));
@@ -149,6 +155,7 @@ Task<std::vector<admin::MirrorTopicStatus>> Destination::read_topics(const Mirro
     topics.push_back(
         {topic->name, !state.is_read_only() && reports.read_only.contains(id) ? MirrorPhase::kStopping : state.phase, {}});
     if (!state.is_read_only()) continue;
+    topics.back().is_orphaned = state.is_orphaned;
     for (const auto& [index, partition] : topic->partitions) {
       auto& status = topics.back().partitions.emplace_back(reports.partitions[{id, index, partition->leader_epoch}]);
       status.partition = index;

@@ -27,10 +27,12 @@ struct Destination {
   bool has_authorizer = false;
   http::ClientOptions http_options = {};  // the outbound rules and the proxy
 
+  std::vector<BrokerId> voters() const;
+
   // Returns the outcome of each change, once this broker's image has them.
   Task<Result<std::vector<Result<void>>>> apply_each(std::vector<metadata::MirrorChange> changes, runtime::StopToken stop) const;
   Task<Result<void>> apply(metadata::MirrorChange change, runtime::StopToken stop) const;
-  // Fails for a topic whose phase has changed since `image`.
+  // Fails for a topic whose phase has changed since `image`. The topics that stop get mirror.is_clean.
   Task<Result<void>> set_phases(const MirrorDefinition& mirror, metadata::ImageRef image,
                                 std::map<std::string, MirrorPhase> phases, runtime::StopToken stop) const;
 

@@ -4,6 +4,9 @@
 
 #include <fmt/core.h>
 
+#include "weir/admin/group_requests.h"
+#include "weir/base/sink_id.h"
+#include "weir/coordinator/group/modern/group.h"
 #include "weir/coordinator/mirror_commit.h"
 #include "weir/protocol/offset_commit.h"
 
@@ -11,6 +14,14 @@ namespace weir::mirror {
 namespace {
 
 constexpr int16_t kLastCommitByName = 9;
+constexpr std::string_view kGroupIsHidden = "the source user lacks the permission Describe on the group";
+constexpr std::string_view kGroupIsUsedHere =
+    "it has had a member or a commit on this cluster; delete the local group to copy its offsets again";
+
+// A sink records its commits in a group.
+bool selects_group(const MirrorDefinition& mirror, const NameFilter& filter, std::string_view group) {
+  return filter.matches(group) || (mirror.copies_sql && is_sink_id(group));
+}
 
 Task<Result<client::CommittedOffsets>> read_source_offsets(const GroupCopier::Pass& pass, const client::ListedGroup& group) {
   const rpc::Patience patience = request_patience(pass.source, pass.stop);
@@ -61,44 +72,57 @@ Task<Result<client::CommittedOffsets>> read_local_offsets(client::Cluster& local
   co_return offsets;
 }
 
-// A source does not list a group that its user may not describe. The local groups show which ones were copied earlier.
-Task<Result<void>> find_hidden_groups(const GroupCopier::Pass& pass, const std::vector<client::ListedGroup>& listed,
-                                      SyncFindings& findings) {
-  client::GroupAdmin lister(pass.local);
-  WEIR_CO_TRY(const auto groups, co_await lister.list(request_patience(pass.local, pass.stop)));
-  const NameFilter filter(pass.mirror.groups);
-  for (const client::ListedGroup& group : groups) {
-    if (group.protocol_type == "share" || !filter.matches(group.name) ||
-        std::ranges::binary_search(listed, group.name, {}, &client::ListedGroup::name))
-      continue;
-    WEIR_CO_TRY(const auto offsets, co_await read_local_offsets(pass.local, group, pass.limits, pass.stop));
-    if (offsets.empty()) continue;
-    // Any broker checks the permission. FindCoordinator could create a topic on the source.
-    const rpc::Patience patience = request_patience(pass.source, pass.stop);
-    WEIR_CO_TRY(const auto connection, co_await pass.source.any_broker(patience));
-    const auto read = co_await client::fetch_offsets(connection, group.name, std::nullopt, false, patience);
-    if (!read && client::is_transport_failure(read.error().code())) co_return fail(read.error());
-    if (read || read.error().code() != ErrorCode::kGroupAuthorizationFailed) continue;
-    const Result<void> kept = co_await commit_locally(pass.local, group.name, offsets, local_use_since(pass.mirror), pass.stop);
-    if (!kept && kept.error().code() == ErrorCode::kUnknownMemberId) continue;  // it is used here
-    WEIR_CO_CHECK(kept);
-    findings.skipped.push_back({"group", group.name,
-                                "the source user lacks the permission Describe on the group, so its local offsets may be stale",
-                                true});
+Task<Result<client::CommittedOffsets>> read_start_offsets(client::Cluster& cluster, std::string group, runtime::StopToken stop) {
+  WEIR_CO_TRY(admin::GroupOffsets offsets,
+              co_await admin::read_group_offsets(&cluster, group, true, request_patience(cluster, stop)));
+  co_return std::move(offsets.committed);
+}
+
+// Only members raise the assignment epoch of a share group. With `counts_past`, former ones count too.
+Task<Result<bool>> is_share_group_used(client::Cluster& local, std::string group, bool counts_past, runtime::StopToken stop) {
+  const auto found = co_await admin::describe_group(&local, std::move(group), request_patience(local, stop));
+  if (!found && found.error().code() == ErrorCode::kGroupIdNotFound) co_return false;
+  if (!found) co_return fail(found.error());
+  co_return found->type != "share" || found->is_in_use() ||
+      (counts_past && found->target_epoch > coordinator::modern::kFirstEpoch);
+}
+
+// Removes the copied offsets of a group that the source does not list. Its coordinator confirms the deletion, because a source
+// also omits the groups of a coordinator that is loading.
+Task<Result<void>> remove_deleted_group(const GroupCopier::Pass& pass, std::string group, bool is_share,
+                                        runtime::StopToken stop) {
+  const auto original = co_await admin::read_group_offsets(&pass.source, group, is_share, request_patience(pass.source, stop));
+  if (!original && original.error().code() != ErrorCode::kGroupIdNotFound) co_return fail(original.error());
+  if (original && !original->committed.empty()) co_return Result<void>();
+  const rpc::Patience patience = request_patience(pass.local, stop);
+  WEIR_CO_TRY(const auto copy, co_await admin::read_group_offsets(&pass.local, group, is_share, patience));
+  client::PartitionSet copied;
+  for (const auto& [key, offset] : copy.committed) {
+    if (pass.limits.contains(key)) copied.insert(key);
   }
-  co_return Result<void>();
+  client::GroupAdmin groups(pass.local);
+  if (copied.size() == copy.committed.size()) co_return co_await groups.remove(group, patience);
+  if (is_share) co_return Result<void>();  // it also has offsets of promoted topics
+  co_return co_await groups.remove_offsets(group, std::move(copied), patience);
 }
 
 }  // namespace
 
-Task<Result<std::vector<std::string>>> lower_local_offsets(client::Cluster& local, PartitionOffsets limits,
+Task<Result<std::vector<std::string>>> lower_local_offsets(client::Cluster& local, PartitionOffsets limits, bool is_failback,
                                                            runtime::StopToken stop) {
   client::GroupAdmin lister(local);
   WEIR_CO_TRY(const auto groups, co_await lister.list(request_patience(local, stop)));
   std::vector<std::string> share_groups;
   for (const client::ListedGroup& group : groups) {
     if (group.protocol_type == "share") {
-      share_groups.push_back(group.name);
+      if (!is_failback) continue;  // a copied start offset is never beyond the copied records
+      WEIR_CO_TRY(const auto starts, co_await read_start_offsets(local, group.name, stop));
+      client::CommittedOffsets lowered = translate_offsets(starts, limits);
+      if (lowered.empty()) continue;
+      const Result<void> stored =
+          co_await admin::write_group_offsets(&local, group.name, true, std::move(lowered), request_patience(local, stop));
+      if (!stored && stored.error().code() != ErrorCode::kNonEmptyGroup) co_return fail(stored.error());
+      if (!stored) share_groups.push_back(group.name);
       continue;
     }
     WEIR_CO_TRY(const auto offsets, co_await read_local_offsets(local, group, limits, stop));
@@ -117,10 +141,8 @@ Task<Result<void>> GroupCopier::copy(Pass pass) {
   SyncFindings findings;
   Result<void> outcome;
   for (const client::ListedGroup& group : *groups) {
-    if (!filter.matches(group.name)) {
+    if (!selects_group(pass.mirror, filter, group.name)) {
       findings.skipped.push_back({"group", group.name, "it does not match --groups"});
-    } else if (group.protocol_type == "share") {
-      findings.skipped.push_back({"group", group.name, "the offsets of share groups are not copied", true});
     } else if (!pass.limits.empty()) {
       const Result<void> done = co_await copy_group(pass, group, findings);
       if (done) continue;
@@ -130,7 +152,7 @@ Task<Result<void>> GroupCopier::copy(Pass pass) {
       if (client::is_transport_failure(code) || pass.stop.stop_requested()) co_return outcome;
     }
   }
-  const Result<void> checked = co_await find_hidden_groups(pass, *groups, findings);
+  const Result<void> checked = co_await check_unlisted_groups(pass, *groups, findings);
   if (outcome && !checked)
     outcome = fail(checked.error().code(), "cannot check the local groups: " + failure_text(checked.error()));
   if (groups->empty())
@@ -143,15 +165,86 @@ Task<Result<void>> GroupCopier::copy(Pass pass) {
   co_return outcome;
 }
 
+// A source does not list a group that its user may not describe. The local groups show which ones were copied earlier.
+Task<Result<void>> GroupCopier::check_unlisted_groups(const Pass& pass, const std::vector<client::ListedGroup>& listed,
+                                                      SyncFindings& findings) {
+  client::GroupAdmin lister(pass.local);
+  WEIR_CO_TRY(const auto groups, co_await lister.list(request_patience(pass.local, pass.stop)));
+  const NameFilter filter(pass.mirror.groups);
+  for (const client::ListedGroup& group : groups) {
+    if (!selects_group(pass.mirror, filter, group.name) ||
+        std::ranges::binary_search(listed, group.name, {}, &client::ListedGroup::name))
+      continue;
+    const bool is_share = group.protocol_type == "share";
+    client::CommittedOffsets offsets;
+    if (is_share) {
+      WEIR_CO_TRY(offsets, co_await read_start_offsets(pass.local, group.name, pass.stop));
+    } else {
+      WEIR_CO_TRY(offsets, co_await read_local_offsets(pass.local, group, pass.limits, pass.stop));
+    }
+    if (translate_offsets(offsets, pass.limits).empty()) continue;
+    // Any broker checks the permission. FindCoordinator could create a topic on a source that has never had a group.
+    const rpc::Patience patience = request_patience(pass.source, pass.stop);
+    WEIR_CO_TRY(const auto connection, co_await pass.source.any_broker(patience));
+    const auto read = co_await client::fetch_offsets(connection, group.name, std::nullopt, false, patience);
+    if (!read && client::is_transport_failure(read.error().code())) co_return fail(read.error());
+    const bool is_hidden = !read && read.error().code() == ErrorCode::kGroupAuthorizationFailed;
+    // A group is removed only if it has never been used here, not even before a failback.
+    const TimestampMs since = is_hidden ? local_use_since(pass.mirror) : 0;
+    if (is_share) {
+      WEIR_CO_TRY(const bool is_used, co_await is_share_group_used(pass.local, group.name, since == 0, pass.stop));
+      if (is_used || (!is_hidden && !copied_share_groups_.contains(group.name))) continue;
+    } else {
+      const Result<void> kept = co_await commit_locally(pass.local, group.name, offsets, since, pass.stop);
+      if (!kept && kept.error().code() == ErrorCode::kUnknownMemberId) continue;  // it is used here
+      WEIR_CO_CHECK(kept);
+    }
+    if (is_hidden) {
+      WEIR_CO_CHECK(skip(group.name, fmt::format("{}, so its local offsets may be stale", kGroupIsHidden), findings));
+    } else {
+      WEIR_CO_CHECK(co_await remove_deleted_group(pass, group.name, is_share, pass.stop));
+    }
+  }
+  std::erase_if(copied_share_groups_, [&](const std::string& name) {
+    return !std::ranges::binary_search(groups, name, {}, &client::ListedGroup::name);
+  });
+  co_return Result<void>();
+}
+
+Result<void> GroupCopier::skip(const std::string& group, std::string_view reason, SyncFindings& findings) {
+  findings.skipped.push_back({"group", group, std::string(reason), true});
+  copied_.erase(group);
+  return {};
+}
+
+Task<Result<void>> GroupCopier::copy_share_group(const Pass& pass, const std::string& group, SyncFindings& findings) {
+  const Result<client::CommittedOffsets> read = co_await read_start_offsets(pass.source, group, pass.stop);
+  if (!read && read.error().code() == ErrorCode::kGroupAuthorizationFailed) co_return skip(group, kGroupIsHidden, findings);
+  if (!read && read.error().code() == ErrorCode::kUnsupportedVersion)
+    co_return skip(group, "the source cannot report the offsets of share groups", findings);
+  if (!read) co_return fail(read.error());
+  client::CommittedOffsets offsets = translate_offsets(*read, pass.limits);
+  if (offsets.empty()) co_return Result<void>();
+  const Result<client::CommittedOffsets> local = co_await read_start_offsets(pass.local, group, pass.stop);
+  if (!local && local.error().code() == ErrorCode::kUnsupportedVersion)
+    co_return skip(group, "share groups are not enabled in this cluster", findings);
+  if (!local) co_return fail(local.error());
+  WEIR_CO_TRY(const bool is_used, co_await is_share_group_used(pass.local, group, !pass.mirror.is_failback, pass.stop));
+  if (is_used) co_return skip(group, kGroupIsUsedHere, findings);
+  std::erase_if(offsets,
+                [&](const auto& one) { return local->contains(one.first) && local->at(one.first).offset == one.second.offset; });
+  if (!offsets.empty())
+    WEIR_CO_CHECK(co_await admin::write_group_offsets(&pass.local, group, true, std::move(offsets),
+                                                      request_patience(pass.local, pass.stop)));
+  copied_.insert(group);
+  copied_share_groups_.insert(group);
+  co_return Result<void>();
+}
+
 Task<Result<void>> GroupCopier::copy_group(const Pass& pass, const client::ListedGroup& group, SyncFindings& findings) {
-  const auto skip = [&](std::string reason) {
-    findings.skipped.push_back({"group", group.name, std::move(reason), true});
-    copied_.erase(group.name);
-    return Result<void>();
-  };
+  if (group.protocol_type == "share") co_return co_await copy_share_group(pass, group.name, findings);
   const Result<client::CommittedOffsets> read = co_await read_source_offsets(pass, group);
-  if (!read && read.error().code() == ErrorCode::kGroupAuthorizationFailed)
-    co_return skip("the source user lacks the permission Describe on the group");
+  if (!read && read.error().code() == ErrorCode::kGroupAuthorizationFailed) co_return skip(group.name, kGroupIsHidden, findings);
   if (!read && read.error().code() == ErrorCode::kGroupIdNotFound) co_return Result<void>();
   if (!read) co_return fail(read.error());
   const client::CommittedOffsets offsets = translate_offsets(*read, pass.limits);
@@ -162,8 +255,7 @@ Task<Result<void>> GroupCopier::copy_group(const Pass& pass, const client::Liste
   }
 
   const Result<void> stored = co_await commit_locally(pass.local, group.name, offsets, local_use_since(pass.mirror), pass.stop);
-  if (!stored && stored.error().code() == ErrorCode::kUnknownMemberId)
-    co_return skip("it has had a member or a commit on this cluster; delete the local group to copy its offsets again");
+  if (!stored && stored.error().code() == ErrorCode::kUnknownMemberId) co_return skip(group.name, kGroupIsUsedHere, findings);
   if (stored) copied_.insert(group.name);
   co_return stored;
 }

@@ -1,4 +1,5 @@
-// Copies the committed offsets of a source's groups. The local group coordinator rejects them for a group that is used here.
+// Copies the committed offsets of a source's groups and the start offsets of its share groups, unless a group is used here.
+// Removes the copied offsets of the groups that the source has deleted.
 //
 // Owner: Synchronizer.
 #pragma once
@@ -29,14 +30,20 @@ class GroupCopier {
 
  private:
   Task<Result<void>> copy_group(const Pass& pass, const client::ListedGroup& group, SyncFindings& findings);
+  Task<Result<void>> copy_share_group(const Pass& pass, const std::string& group, SyncFindings& findings);
+  Task<Result<void>> check_unlisted_groups(const Pass& pass, const std::vector<client::ListedGroup>& listed,
+                                           SyncFindings& findings);
+  Result<void> skip(const std::string& group, std::string_view reason, SyncFindings& findings);
 
   std::set<std::string> copied_;
+  std::set<std::string> copied_share_groups_;  // their offsets have no mark
   SyncFindings findings_;
 };
 
 // Lowers the offsets of all local groups to `limits`, and removes their leader epochs, which a log forgets when it is copied
-// again. It can be repeated. Returns the share groups, whose offsets it cannot change.
-Task<Result<std::vector<std::string>>> lower_local_offsets(client::Cluster& local, PartitionOffsets limits,
+// again. It can be repeated. At a failback, share groups also lose their delivery state. Returns those that have members, whose
+// offsets it cannot change.
+Task<Result<std::vector<std::string>>> lower_local_offsets(client::Cluster& local, PartitionOffsets limits, bool is_failback,
                                                            runtime::StopToken stop);
 
 }  // namespace weir::mirror

@@ -7,6 +7,8 @@
 #include "weir/base/metric_text.h"
 #include "weir/base/topic_name.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
+#include "weir/mirror/source_brokers.h"
 #include "weir/mirror/sync/synchronizer.h"
 
 namespace weir::mirror {
@@ -18,9 +20,10 @@ constexpr size_t kMirrorsMax = 100;
 // Sets the source's cluster ID in `mirror`.
 Task<Result<std::vector<SourceTopic>>> survey_source(SourceFactory& sources, MirrorDefinition& mirror, metadata::ImageRef image,
                                                      runtime::StopToken stop) {
-  WEIR_CO_TRY(const std::unique_ptr<Source> source, co_await sources.open(mirror));
+  WEIR_CO_TRY(const std::unique_ptr<Source> source, co_await sources.open(mirror, stored_source_brokers(*image, mirror)));
   Result<std::vector<SourceTopic>> topics;
-  const Result<void> checked = co_await check_source_brokers(source->cluster(), image, stop);
+  Result<void> checked = co_await check_source_brokers(source->cluster(), image, stop);
+  if (checked && mirror.copies_sql) checked = co_await check_source_sql(source->cluster(), stop);
   if (checked)
     topics = co_await read_source_topics(*source, mirror, image, stop);
   else
@@ -28,6 +31,17 @@ Task<Result<std::vector<SourceTopic>>> survey_source(SourceFactory& sources, Mir
   mirror.source_cluster_id = source->cluster().cluster_id();
   co_await source->cluster().shut_down();
   co_return topics;
+}
+
+Result<void> check_replacement(const metadata::MetadataImage& image, const MirrorDefinition& old, const MirrorDefinition& next) {
+  if (old.copies_sql && !next.copies_sql)
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("mirror \"{}\" copies SQL objects until its promotion; repeat --sql", old.name));
+  const auto is_stopped = [](const auto& topic) { return topic.second.phase >= MirrorPhase::kStopping; };
+  if (next.copies_sql && std::ranges::any_of(metadata::topics_of_mirror(image, old.id), is_stopped))
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("--sql needs all topics, but mirror \"{}\" has promoted some", old.name));
+  return {};
 }
 
 }  // namespace
@@ -126,9 +140,11 @@ Result<void> MirrorCoordinator::check_definition(const MirrorDefinition& mirror)
     if (admin::has_literal_secret(name, value))
       return invalid(fmt::format("the secret in {} would be stored in the metadata; use ${{file:PATH:KEY}}", name));
   }
-  std::vector<BrokerId> voters{destination_.service.image()->controller_id};
-  for (const raft::Voter& voter : destination_.service.quorum().describe().voter_set) voters.push_back(voter.id);
-  const Result<void> supported = metadata::check_mirror_support(*destination_.service.image(), voters);
+  if (mirror.copies_sql && !mirror.topics.empty())
+    return invalid("--sql excludes --topics, because SQL objects can use any topic");
+  Result<void> supported = metadata::check_mirror_support(*destination_.service.image(), destination_.voters());
+  if (supported && mirror.copies_sql)
+    supported = metadata::check_recovery_support(*destination_.service.image(), destination_.voters());
   return supported ? supported : fail(ErrorCode::kPolicyViolation, supported.error().message());
 }
 
@@ -149,7 +165,8 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
   mirror.source_cluster_id = old ? old->source_cluster_id : "";
   mirror.created_at = old ? old->created_at : destination_.env.clock.wall_ms();
   mirror.is_paused = old && old->is_paused;
-  mirror.is_promoted = false;
+  mirror.is_promoted = mirror.is_clean = false;
+  if (old) WEIR_CO_CHECK(check_replacement(*destination_.service.image(), *old, mirror));
 
   const auto topics = co_await survey_source(sources_, mirror, destination_.service.image(), stop);
   if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
@@ -158,6 +175,9 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
                    fmt::format("cannot use the source {}: {}", mirror.bootstrap, failure_text(topics.error())));
   WEIR_CO_TRY(auto attached, plan_attachments(*destination_.service.image(), mirror, *topics, options.may_truncate));
   mirror.is_failback = (old && old->is_failback) || !attached.empty();
+  if (!old && options.pauses_failback) mirror.is_paused = mirror.is_failback;
+  if (mirror.copies_sql && !(old && old->copies_sql))
+    WEIR_CO_CHECK(check_local_sql(*destination_.service.image(), *topics, attached, options.has_no_sql_objects));
   SchemaCopier schemas(destination_, sources_);
   const Result<void> importable = co_await schemas.check(mirror, old && !old->registry.empty(), stop);
   if (!importable)

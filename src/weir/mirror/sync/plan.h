@@ -18,6 +18,8 @@ struct SourceTopic {
   std::set<std::string> overrides = {};  // those that are set on the topic
   ErrorCode config_error = ErrorCode::kNone;
   std::optional<MirrorTopic> state = {};  // if the source is Weir, and has mirrored it
+
+  bool is_on_weir() const { return config.contains("weir.flush.on.ack"); }
 };
 
 struct SyncPlan {
@@ -33,9 +35,10 @@ std::string abbreviated(const std::vector<std::string>& names);
 // Why the mirror does not select a topic; empty if it does. `filter` is that of mirror.topics.
 std::string_view exclusion_of(const MirrorDefinition& mirror, const NameFilter& filter, std::string_view topic);
 
-// Never removes a topic, and keeps a configuration that cannot be read.
-SyncPlan plan_topics(const metadata::ConfigContext& local, const MirrorDefinition& mirror,
-                     const std::vector<SourceTopic>& source);
+// Removes only topics of SQL state, and keeps a configuration that cannot be read. `deleted` are the copied topics that the
+// source has confirmed not to have.
+SyncPlan plan_topics(const metadata::ConfigContext& local, const MirrorDefinition& mirror, const std::vector<SourceTopic>& source,
+                     const std::set<std::string>& deleted = {});
 
 // The local topics that have the source's IDs. Errors: kPolicyViolation if the local copy may be the one in use.
 Result<std::vector<MirrorTopic>> plan_attachments(const metadata::MetadataImage& image, const MirrorDefinition& mirror,

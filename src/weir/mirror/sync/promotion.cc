@@ -49,6 +49,7 @@ std::string promotion_obstacles(const std::vector<admin::MirrorTopicStatus>& top
   std::map<std::string_view, std::vector<std::string>> partitions;
   for (const admin::MirrorTopicStatus& topic : topics) {
     for (const admin::MirrorPartitionStatus& one : topic.partitions) {
+      if (topic.is_orphaned && one.error.empty()) continue;  // nothing is left to copy
       const auto end = ends.find({topic.name, one.partition});
       const std::string_view obstacle = obstacle_of(topic.phase, one, end == ends.end() ? nullptr : &end->second);
       if (!obstacle.empty()) partitions[obstacle].push_back(fmt::format("{}-{}", topic.name, one.partition));
@@ -62,6 +63,13 @@ std::string promotion_obstacles(const std::vector<admin::MirrorTopicStatus>& top
   return text;
 }
 
+bool has_incomplete_stop(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics) {
+  return std::ranges::any_of(topics, [&](const admin::MirrorTopicStatus& topic) {
+    return topic.phase == MirrorPhase::kStopping ? !is_phase_complete(topic)
+                                                 : mirror.is_promoted && topic.phase != MirrorPhase::kPromoted;
+  });
+}
+
 std::map<std::string, MirrorPhase> due_phases(const MirrorDefinition& mirror,
                                               const std::vector<admin::MirrorTopicStatus>& topics) {
   using enum MirrorPhase;
@@ -69,12 +77,14 @@ std::map<std::string, MirrorPhase> due_phases(const MirrorDefinition& mirror,
   const bool are_prefixes = std::ranges::all_of(topics, [](const admin::MirrorTopicStatus& topic) {
     return topic.phase != kAttached || (is_phase_complete(topic) && !has_extra_records(topic));
   });
+  // The state of a job refers to any topic, so one record of the recovery has all their forks.
+  const bool may_promote = !mirror.copies_sql || !has_incomplete_stop(mirror, topics);
   std::map<std::string, MirrorPhase> due;
   for (const admin::MirrorTopicStatus& topic : topics) {
     if (topic.phase == kAttached && are_prefixes) due[topic.name] = kMirroring;
     if (topic.phase == kTruncating && is_phase_complete(topic)) due[topic.name] = mirror.is_promoted ? kStopping : kMirroring;
     if (topic.phase == kMirroring && mirror.is_promoted) due[topic.name] = kStopping;
-    if (topic.phase == kStopping && is_phase_complete(topic)) due[topic.name] = kPromoted;
+    if (topic.phase == kStopping && is_phase_complete(topic) && may_promote) due[topic.name] = kPromoted;
   }
   return due;
 }

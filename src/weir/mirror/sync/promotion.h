@@ -26,6 +26,8 @@ void observe_ends(SourceEnds& ends, const PartitionOffsets& stable, const Partit
 // Why `topics` cannot be promoted without --force; empty if they can.
 std::string promotion_obstacles(const std::vector<admin::MirrorTopicStatus>& topics, const SourceEnds& ends);
 
+// Whether a topic that is being promoted is not ready to become writable.
+bool has_incomplete_stop(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics);
 // The phase changes that need no command, by topic name.
 std::map<std::string, MirrorPhase> due_phases(const MirrorDefinition& mirror,
                                               const std::vector<admin::MirrorTopicStatus>& topics);

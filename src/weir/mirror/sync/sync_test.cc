@@ -5,7 +5,7 @@
 #include "weir/metadata/controller/mirror_changes.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/mirror/sync/plan.h"
-#include "weir/mirror/sync/promotion.h"
+#include "weir/mirror/sync/recovery_plan.h"
 
 namespace weir::mirror {
 namespace {
@@ -100,15 +100,19 @@ TEST_F(MirrorSync, stores_findings) {
   EXPECT_EQ(metadata::find_mirror_findings(*local.image, mirror.id, "groups"), "");
 }
 
-// A missing or recreated source topic changes nothing, and one without an ID gets a local ID.
+// A missing or recreated source topic keeps its copy, and one without an ID gets a local ID.
 TEST_F(MirrorSync, identifies_topics) {
   sync({source("t", kId), source("old", kZeroUuid), source("__weir_sql_catalog", {8, 8})});
   ASSERT_EQ(local.image->topics_by_name.size(), 2U);
   EXPECT_FALSE(local.image->topic("old")->id.is_zero());
   const SyncPlan plan = sync({source("t", {9, 9}, 5)});
-  EXPECT_TRUE(plan.changes.empty() && plan.copied.empty());
+  EXPECT_TRUE(plan.copied.empty() && state().is_orphaned && plan.findings.skipped.at(0).is_error);
+  EXPECT_EQ(local.image->topic(kId)->partition_count(), 1);
   EXPECT_EQ(plan.findings.skipped.size(), 1U);
   EXPECT_EQ(plan.findings.warnings.size(), 1U);
+  // A broker that was behind has reported it.
+  sync({source("t", kId)});
+  EXPECT_EQ(delete_topic(), ErrorCode::kPolicyViolation);
 }
 
 // Fails if a step can be skipped or undone, if epochs differ afterwards, or if a promoted and deleted topic returns.
@@ -127,6 +131,24 @@ TEST_F(MirrorSync, promotes_with_one_epoch) {
   EXPECT_TRUE(sync({source("t", kId, 2)}).changes.empty());
   EXPECT_EQ(apply(change_of(mirror, kDelete)), ErrorCode::kNone);
   EXPECT_TRUE(local.image->config({metadata::ConfigResourceType::kBroker, ""}).empty());
+}
+
+// The next coordinator knows the kind from the metadata, and writes no second record. An open recovery stays open.
+TEST_F(MirrorSync, records_a_promotion_once) {
+  sync({source("t", kId)});
+  MirrorTopic stopping = state();
+  stopping.is_clean = true;
+  EXPECT_EQ(move(stopping, kStopping), ErrorCode::kNone);
+  const std::vector<admin::MirrorTopicStatus> topics{{"t", kStopping, {{.local_end = Offset(9), .is_ready = true}}}};
+  const Recovery drill{.id = {3, 3}, .kind = RecoveryKind::kBucket, .number = 1, .is_open = true};
+  Recovery recovery = plan_promotion(*local.image, mirror, {drill}, topics, due_phases(mirror, topics), {});
+  EXPECT_TRUE(recovery.is_clean());
+  EXPECT_EQ(recovery.topics.at(0).partitions.at(0).offset, Offset(9));
+  recovery.id = promotion_id(mirror, {4, 4});
+  const Recoveries stored = parse_recoveries(entries_to_add({drill}, {recovery}));
+  ASSERT_NE(open_recovery(stored), nullptr);
+  EXPECT_EQ(open_recovery(stored)->id, drill.id);
+  EXPECT_TRUE(plan_promotion(*local.image, mirror, stored, topics, due_phases(mirror, topics), {}).topics.empty());
 }
 
 // A topic that may be in use becomes read-only only on request, and never in a cycle.

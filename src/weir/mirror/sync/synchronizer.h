@@ -1,16 +1,21 @@
 // Keeps the topics, offsets, schemas and ACLs of one mirror up to date, advances its phases, and executes its commands.
+// - synchronizer.cc: the rounds, the status and the commands.
+// - synchronizer_promotion.cc: the phases, and the command promote.
 //
 // Owner: MirrorCoordinator, with the requests in progress.
 //
 // Invariants:
 // - Commands and rounds of synchronization exclude each other, so no older offsets overwrite those of a promotion.
 // - Phases advance without the source, and from the metadata alone, so the next coordinator completes a promotion.
+// - The record of a recovery has the forks of a topic before that becomes writable.
 #pragma once
 
 #include "weir/admin/mirror_messages.h"
 #include "weir/mirror/sync/destination.h"
 #include "weir/mirror/sync/group_copier.h"
 #include "weir/mirror/sync/schema_copier.h"
+#include "weir/mirror/sync/sql_state.h"
+#include "weir/protocol/weir/recovery_state.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::mirror {
@@ -33,22 +38,28 @@ class Synchronizer {
   Task<void> synchronize_now(runtime::StopToken stop);
 
   const std::string& name() const { return name_; }
-  bool has_error() const { return !error_.empty() || !phase_error_.empty() || !schemas_.error().empty(); }
+  bool has_error() const;
 
  private:
   runtime::Executor& executor() const { return destination_.env.executor; }
   metadata::ImageRef image() const { return destination_.service.image(); }
   Result<MirrorDefinition> definition() const;
+  bool has_attached_topics() const;
 
   Task<Result<void>> round(const MirrorDefinition& mirror, runtime::StopToken stop);
   Task<Result<void>> sync_topics(const MirrorDefinition& mirror, bool applies, runtime::StopToken stop);
+  Task<Result<std::set<std::string>>> find_deleted_topics(const std::vector<SourceTopic>& listed, runtime::StopToken stop);
+  Task<Result<void>> sync_recoveries(const MirrorDefinition& mirror, runtime::StopToken stop);
   Task<Result<void>> sync_acls(const MirrorDefinition& mirror, runtime::StopToken stop);
   Task<Result<void>> sync_offsets(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics,
                                   bool is_final, runtime::StopToken stop);
   Task<void> close_source();
-  Task<Result<std::vector<std::string>>> lower_offsets(PartitionOffsets limits, runtime::StopToken stop);
+  Task<Result<std::vector<std::string>>> lower_offsets(PartitionOffsets limits, bool is_failback, runtime::StopToken stop);
+  Task<Result<void>> advance_phases(const MirrorDefinition& mirror, metadata::ImageRef seen, runtime::StopToken stop);
   Task<Result<void>> prepare_phases(const std::vector<admin::MirrorTopicStatus>& topics,
                                     const std::map<std::string, MirrorPhase>& due, runtime::StopToken stop);
+  Task<Result<void>> store_promotion(Recovery recovery, const MirrorDefinition& mirror, runtime::StopToken stop);
+  void warn_about_phases(std::string text);
   SyncFindings stored_findings(std::string_view part) const;
   // Stores what has changed, for a coordinator that cannot reach the source.
   Task<Result<void>> save_findings(runtime::StopToken stop);
@@ -67,6 +78,13 @@ class Synchronizer {
   const Uuid id_;
   std::unique_ptr<Source> source_;
   SourceEnds ends_;
+  std::string source_brokers_;                    // as they are stored
+  std::map<std::string, MonoTime> absent_since_;  // the copied topics that the source lacks
+  bool is_source_weir_ = false;
+  MonoTime next_recoveries_read_{};
+  Uuid promotion_id_;  // of the record that is being stored
+  std::optional<MonoTime> partly_stopped_since_;
+  JobLogCheck job_logs_;
   GroupCopier groups_;
   SyncFindings topic_findings_;
   SyncFindings acl_findings_;

@@ -36,6 +36,7 @@ struct MirrorDefinition {
   bool is_paused = false;
   bool is_failback = false;  // it has attached existing topics
   bool is_promoted = false;  // as a whole, so it copies nothing more
+  bool is_clean = false;     // that promotion was not forced
 
   std::string encode() const;
   static MirrorDefinition decode(std::string_view text);
@@ -67,6 +68,9 @@ struct MirrorTopic {
   LeaderEpoch source_promotion_epoch = kNoLeaderEpoch;
   int64_t generation = 0;         // the number of promotions in the history of these records, on any cluster
   int64_t source_generation = 0;  // replaces it after kAttached
+  bool is_clean = false;          // from kStopping on: the promotion was not forced
+  // The source has deleted the topic, so local retention applies to the copy, and it may be deleted.
+  bool is_orphaned = false;
 
   bool is_read_only() const { return phase != MirrorPhase::kPromoted; }
   std::string encode() const;

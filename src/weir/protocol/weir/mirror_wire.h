@@ -54,6 +54,7 @@ void visit_fields(auto& field, MirrorDefinition& mirror) {
   field("paused", mirror.is_paused);
   field("failback", mirror.is_failback);
   field("promoted", mirror.is_promoted);
+  field("clean", mirror.is_clean);
 }
 
 void visit_fields(auto& field, MirrorTopic& topic) {
@@ -67,6 +68,8 @@ void visit_fields(auto& field, MirrorTopic& topic) {
   field("source_id", topic.source_id);
   field("source_promotion_epoch", topic.source_promotion_epoch);
   field("source_generation", topic.source_generation);
+  field("clean", topic.is_clean);
+  field("orphaned", topic.is_orphaned);
 }
 
 }  // namespace weir
