@@ -46,6 +46,10 @@ def mails(node):
     return [message["Subject"] for message in node.mail.messages], {firing["state"] for firing in firings}
 
 
+def recoveries(node):
+    return [json.loads(line) for line in node.command("recovery", "status", "--json").splitlines()]
+
+
 class Backup(ClusterTest):
     def setUp(self):
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="weir-backup-")))
@@ -148,6 +152,31 @@ class Backup(ClusterTest):
             target.command("restore", whole)
         self.assertNotIn("events", target.command("topic", "list"))
         self.assertNotIn("SQL", target.command("restore", whole, "--no-sql"))
+
+    def test_recovery_record(self):
+        """Property: a restore is one recovery, which only SQL objects leave open, and a backup passes it on as finished.
+        Fails if --resume adds a second one, or if the restore of a topic opens or finishes a recovery."""
+        node, copy, third = self.start_node(), self.start_node(), self.start_node()
+        for topic in ("events", "trimmed"):
+            node.create_topic(topic)
+            node.produce_lines(topic, ['{"n": 1}'] * 5)
+        node.command("topic", "delete-records", "trimmed", "--before", "2")
+        node.sql(TOTAL)
+        first, second = self.directory / "first", self.directory / "second"
+        node.command("backup", "--to", first)
+        copy.command("restore", first, "--topic", "trimmed")
+        self.assertEqual([one["open"] for one in recoveries(copy)], [False])
+        self.assertIn("weir recovery finish", copy.command("restore", first, "--resume"))
+        (recovery,) = recoveries(copy)
+        forks = {fork["topic"]: (fork["offset"], fork.get("renumbered_from")) for fork in recovery["forks"]}
+        self.assertEqual((recovery["open"], recovery["sql_state"], forks), (True, True, {"events": (5, None), "trimmed": (3, 5)}))
+        copy.command("backup", "--to", second)
+        copy.command("topic", "delete", "trimmed")
+        copy.command("restore", first, "--topic", "trimmed")
+        self.assertEqual([one["open"] for one in recoveries(copy)], [True])
+        self.assertNotIn("weir recovery finish", third.command("restore", second, "--no-pause"))
+        inherited, own = recoveries(third)
+        self.assertEqual((inherited["id"], inherited["open"], own["open"]), (recovery["id"], False, False))
 
     if IS_LONG:
 

@@ -167,3 +167,17 @@ class RestoreInUse(NodeTest):
             self.assertIn("choose where to continue", target.psql(f"ALTER MATERIALIZED VIEW of_{topic} RESUME").stderr)
             target.query(f"ALTER MATERIALIZED VIEW of_{topic} {resume}")
             self.eventually(lambda topic=topic: target.psql(f"SELECT * FROM of_{topic}").stdout.split(), ["25"])
+
+    def test_mirrored_topic(self):
+        """Property: a restore that would replace a mirrored topic changes nothing. Fails if it deletes another first."""
+        standby = self.start_node(node_class=DefaultNode)
+        for node, topic in ((self.node, "orders"), (standby, "audit")):
+            node.create_topic(topic)
+            produce(node, topic, [{"value": "a"}])
+        standby.command("mirror", "create", "primary", "--from", self.node.bootstrap)
+        self.eventually(lambda: len(records_of(standby, "orders")), 1, ignoring=(Failure,))
+        standby.command("backup", "--to", self.backup)
+        self.expect_rejected(
+            standby, '"orders", which is a read-only copy of mirror "primary"; nothing was changed', "--overwrite"
+        )
+        self.assertEqual(len(records_of(standby, "audit")), 1)

@@ -10,6 +10,7 @@
 
 #include "weir/backup/groups.h"
 #include "weir/backup/manifest.h"
+#include "weir/backup/recovery_record.h"
 #include "weir/backup/run.h"
 #include "weir/backup/sql_backup.h"
 #include "weir/backup/stall.h"
@@ -121,6 +122,7 @@ class Backup {
     }
     const MonoTime ends_read = context_.env.executor.now();
     if (has_sql) WEIR_CO_CHECK(co_await add_sql());
+    if (args_.tails.empty()) WEIR_CO_CHECK(co_await back_up_recoveries(&context_, &manifest_));
     if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
     keep_positions_of_topics();
     if (!args_.topics.empty()) omit_unrelated_group_configs(manifest_, warnings_);

@@ -216,6 +216,7 @@ std::string manifest_text(const Manifest& manifest) {
     out += fmt::format("{}\n    {{\"name\": {}, \"configs\": {}}}", std::exchange(comma, ","), json_string(name), configs_text(configs));
   }
   out += "\n  ],\n  \"group_warnings\": " + codec::JsonWriter().array(manifest.group_warnings).take();
+  if (!manifest.recoveries.empty()) out += ",\n  \"recoveries\": " + configs_text({manifest.recoveries.begin(), manifest.recoveries.end()});
   return out + (manifest.sql ? ",\n  \"sql\": " + sql_section_text(*manifest.sql) : "") + "\n}\n";
 }
 
@@ -246,6 +247,10 @@ Result<Manifest> parse_manifest(std::string_view text) {
     manifest.groups.push_back(std::move(group));
   }
   WEIR_CHECK(parse_optional_group_fields(*parsed, manifest));
+  if (parsed->field("recoveries") != nullptr) {
+    WEIR_TRY(const SavedConfigs entries, parse_configs(*parsed, "recoveries", "the recoveries"));
+    manifest.recoveries = {entries.begin(), entries.end()};
+  }
   if (const JsonValue* sql = parsed->field("sql")) {
     WEIR_TRY(manifest.sql, parse_sql_section(*sql));
   }

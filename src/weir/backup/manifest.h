@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/field_text.h"
 #include "weir/base/ids.h"
 #include "weir/base/uuid.h"
 
@@ -70,6 +71,7 @@ struct Manifest {
   std::optional<BackupSql> sql = {};
   std::map<std::string, SavedConfigs> group_configs = {};  // the overrides, by group
   std::vector<std::string> group_warnings = {};            // about offsets and configurations that are omitted
+  TextMap recoveries = {};                                 // the entries of the cluster's recoveries, as inherited()
 
   uint64_t bytes() const;
   uint64_t records() const;

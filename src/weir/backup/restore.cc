@@ -17,6 +17,7 @@
 #include "weir/backup/batch_file.h"
 #include "weir/backup/existing_topics.h"
 #include "weir/backup/groups.h"
+#include "weir/backup/recovery_record.h"
 #include "weir/backup/restored_cuts.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
@@ -108,9 +109,11 @@ class Restore {
     }
     OffsetMaps offsets;
     for (const Job& job : jobs_) offsets[{job.topic->name, job.partition->index}] = job.map;
-    done = co_await sql_.restore(std::move(offsets));
+    const auto recorded = co_await record_restore(&context_, {args_, manifest_, offsets, existing_, plan_.records_recovery, is_in_use_, sql_.has_cluster_state()});
+    done = recorded ? Result<void>() : fail(recorded.error());
+    if (done) done = co_await sql_.restore(std::move(offsets), *recorded);
     if (!done) {
-      report(fmt::format("the restore is incomplete: the topics were restored, but not the SQL objects\n{}", how_to_continue("--resume")));
+      report(fmt::format("the restore is incomplete: the topics were restored, but {}\n{}", recorded ? "not the SQL objects" : "the recovery was not recorded", how_to_continue("--resume")));
       co_return done;
     }
     report_restored();
@@ -144,6 +147,7 @@ class Restore {
 
   Task<Result<void>> check_target() {
     WEIR_CO_TRY(const auto there, co_await context_.cluster.all_topics(context_.patience()));
+    is_in_use_ = is_cluster_in_use(there, manifest_, args_.resume);
     for (const BackupTopic& topic : manifest_.topics) {
       const auto found = std::ranges::find(there, topic.name, [](const client::TopicPtr& one) { return one->name; });
       if (found == there.end()) continue;
@@ -174,7 +178,7 @@ class Restore {
       co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt\n{}\nweir backup --verify {} lists all problems", found.findings.front(), args_.dir));
     }
     WEIR_CO_CHECK(co_await plan_groups(&context_, &manifest_, args_.overwrite));
-    WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_, schemas_}));
+    WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_, schemas_, sql_.has_cluster_state()}));
     plan_.warnings.insert(plan_.warnings.end(), manifest_.group_warnings.begin(), manifest_.group_warnings.end());
     if (std::ranges::any_of(manifest_.groups, &BackupGroup::is_share))
       plan_.notes.emplace_back("share groups resume at their start offsets: later records are delivered even if they were acknowledged, with new delivery counts");
@@ -425,11 +429,7 @@ class Restore {
   }
 
   void report_sql() const {
-    if (!sql_.paused().empty() && !args_.cluster.json) {
-      fmt::print("objects that send messages or use other systems are restored paused, because the original cluster may still run them;\n"
-                 "to start them, run:\n");
-      for (const std::string& statement : sql_.paused()) fmt::print("  {};\n", escape_controls(statement));
-    }
+    if (!args_.cluster.json) fmt::print("{}", sql_.next_steps());
     std::fflush(stdout);
     for (const std::string& warning : sql_.warnings()) command::report_warning(warning);
   }
@@ -442,10 +442,10 @@ class Restore {
       std::vector<std::string> warnings = plan_.warnings;
       warnings.insert(warnings.end(), sql_.warnings().begin(), sql_.warnings().end());
       fmt::print("{{\"restored\":{},\"topics\":{},\"records\":{},\"groups\":{},\"partitions_with_moved_offsets\":{},\"seconds\":{:.2f},"
-                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{},\"group_configs\":{}}}\n", json_string(args_.dir),
+                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{},\"group_configs\":{},\"recovery_open\":{}}}\n", json_string(args_.dir),
                  manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9, sql_.objects(),
                  codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(warnings).take(), codec::JsonWriter().array(plan_.notes).take(),
-                 manifest_.group_configs.size());
+                 manifest_.group_configs.size(), sql_.is_recovery_open());
       return;
     }
     fmt::print("restored {}, {}, {}{}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
@@ -463,6 +463,7 @@ class Restore {
   SqlRestore sql_{context_, args_, manifest_};
   std::map<std::string, Uuid> existing_;  // topics of the backup that were there already
   std::map<std::string, RestoreStage> stages_;  // of those topics, with --resume
+  bool is_in_use_ = false;  // the cluster
   SchemaRestore schemas_{context_, args_};
   RestorePlan plan_;
   std::vector<Job> jobs_;

@@ -19,7 +19,7 @@ usage: weir restore DIR [options]
   --topic NAME                restore only this topic, and no SQL objects; repeatable
   --no-groups                 omit the offsets and configurations of groups
   --no-sql                    omit the SQL objects and their state
-  --no-pause                  start all SQL objects at once; use it only if the original cluster no longer runs
+  --no-pause                  start all SQL objects and finish the recovery; only if the original cluster is gone
   --replicas N                replication factor (default: as in the backup, limited to the number of brokers)
   --config [TOPIC:]KEY=VALUE  set an option of one topic, or of all but internal ones, such as retention.ms=-1;
                               repeatable
@@ -39,7 +39,8 @@ limits, even if these were defaults of the original brokers. Options that the cl
 
 SQL objects continue from their state. The cluster must have none yet, and only a super user can restore them. Alerts
 that send messages, and sources and sinks with a connector, are restored paused, because the original cluster may still
-run them. The command prints the statements that resume them, and whatever it cannot restore exactly.
+run them. Once it is gone, run weir recovery finish, and then the statements that the command prints. The command also
+prints whatever it cannot restore exactly.
 
 examples
   weir restore /backup/2026-11-28 --bootstrap-server new-cluster:9092

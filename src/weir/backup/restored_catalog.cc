@@ -36,12 +36,16 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
       warnings.push_back(
           fmt::format("{} now uses the files of node {}, because there is no node {}", about, member, saved_member));
     if (dataflow != nullptr && dataflow->connector() != nullptr) {
-      warnings.push_back(about +
-                         " continues exactly if its target is as it was during the backup, and otherwise stops with an error");
+      restored.has_connectors = true;
+      warnings.push_back(
+          about +
+          " stops if the original has written to its target since the backup. Once the recovery is finished, a sink "
+          "that appends continues exactly, and RESUME lets any other continue and keep the rows of its target");
     } else if (engine::has_source_connector(&entry)) {
+      restored.has_connectors = restored.has_connectors || saved_member.empty();
       warnings.push_back(about + (saved_member.empty()
-                                      ? " reads all of its tables again when it runs. If it names its replication "
-                                        "slot, running or dropping it takes that slot from the original"
+                                      ? " reads all of its tables again when it runs. It takes the replication slot of the "
+                                        "original if it names that slot, or once the recovery is finished"
                                       : " may read the lines again that it read during the backup"));
     }
   }

@@ -21,6 +21,7 @@ struct RestoredCatalog {
   std::map<uint64_t, uint64_t> origins;  // for each new job, the job of the backup from whose log it starts
   std::vector<std::string> paused = {};  // the statements that resume the objects that the restore pauses
   std::vector<std::string> warnings = {};
+  bool has_connectors = false;  // that write to another system, or read PostgreSQL
 };
 
 // Errors: those of engine::pin_local_objects().

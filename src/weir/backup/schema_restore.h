@@ -25,6 +25,7 @@ class SchemaRestore {
   Task<Result<void>> prepare(const Manifest* manifest);
   // If false, _schemas is restored like any other topic, or is not selected.
   bool is_merged() const { return is_merged_; }
+  bool adds_records() const { return !plan_.records.empty(); }
   // Reports the merge, or the restored topics whose schemas the cluster will lack. `records` is by topic.
   void describe(const std::map<std::string, RecordSummary>& records, PlanMessages& messages) const;
   // Can be repeated after an error.

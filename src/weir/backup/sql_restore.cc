@@ -12,6 +12,7 @@
 #include "weir/backup/statement_offsets.h"
 #include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
+#include "weir/base/terminal_text.h"
 #include "weir/base/text.h"
 #include "weir/engine/job/job_layout.h"
 #include "weir/engine/topic_names.h"
@@ -120,6 +121,7 @@ Task<Result<void>> SqlRestore::plan() {
     if (sql.group.empty()) options.nodes.push_back(std::to_string(broker.id.value()));
   }
   WEIR_CO_TRY(plan_, restore_catalog(saved, options));
+  is_recovery_open_ = has_cluster_state() && !args_.no_pause;
   if (target.catalog.revision == 0) plan_.catalog.id = context_.env.random.uuid();
   for (const std::string& warning : sql.warnings) warn(warning.substr(0, warning.find('\n')));
   for (const auto& [id, spec] : engine::jobs_of(engine::Objects::of(plan_.catalog.objects))) {
@@ -128,8 +130,25 @@ Task<Result<void>> SqlRestore::plan() {
   co_return Result<void>();
 }
 
-Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
+std::string SqlRestore::next_steps() const {
+  std::string text;
+  if (!plan_.paused.empty())
+    text =
+        "objects that send messages or use other systems are restored paused, because the original cluster may still run them;\n";
+  if (is_recovery_open_) text += "once the original cluster is gone, run:\n  weir recovery finish\n";
+  if (!plan_.paused.empty()) text += is_recovery_open_ ? "then, to start the paused objects, run:\n" : "to start them, run:\n";
+  for (const std::string& statement : plan_.paused) text += fmt::format("  {};\n", escape_controls(statement));
+  return text;
+}
+
+Task<Result<void>> SqlRestore::restore(OffsetMaps offsets, RecordedRestore recorded) {
   if (plan_.catalog.objects.is_empty()) co_return Result<void>();
+  is_recovery_open_ = has_cluster_state() && recorded == RecordedRestore::kOpen;
+  if (plan_.has_connectors && (recorded == RecordedRestore::kNone || !has_cluster_state())) {
+    warn(
+        "the connectors know nothing of this recovery, which needs Weir 0.5.0 on all nodes and is not available to a group\n"
+        "drop a sink that stops at a newer target and create it again, and drop the replication slots of the original");
+  }
   offsets_ = std::move(offsets);
   const engine::TopicNames names(manifest_.sql->group);
   WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context_.cluster.all_topics(context_.patience()));

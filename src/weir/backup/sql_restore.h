@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "weir/backup/manifest.h"
+#include "weir/backup/recovery_record.h"
 #include "weir/backup/restored_catalog.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
@@ -30,10 +31,15 @@ class SqlRestore {
   // Checks the backup and the target, and changes nothing. Errors: kAlreadyExists if the target has objects; those of
   // verify_sql() and read_sql().
   Task<Result<void>> prepare();
-  Task<Result<void>> restore(OffsetMaps offsets);
+  Task<Result<void>> restore(OffsetMaps offsets, RecordedRestore recorded);
 
   // The number of objects that are restored; 0 if the backup has none or they are skipped.
   size_t objects() const { return plan_.catalog.objects.objects.size(); }
+  // Whether objects of the cluster are restored, as opposed to none or those of a group.
+  bool has_cluster_state() const { return !plan_.catalog.objects.is_empty() && manifest_.sql->group.empty(); }
+  bool is_recovery_open() const { return is_recovery_open_; }
+  // The lines that tell the user how to start the objects.
+  std::string next_steps() const;
   // The statements that resume the objects that are restored paused.
   const std::vector<std::string>& paused() const { return plan_.paused; }
   const std::vector<std::string>& warnings() const { return plan_.warnings; }
@@ -56,6 +62,7 @@ class SqlRestore {
   OffsetMaps offsets_;
   std::map<std::string, Uuid> topic_ids_;  // in the target
   bool has_renumbered_source_ = false;
+  bool is_recovery_open_ = false;  // until restore(), what is expected
 };
 
 }  // namespace weir::backup

@@ -11,10 +11,13 @@
 #include "weir/base/amounts.h"
 #include "weir/client/admin_cluster.h"
 #include "weir/command/words.h"
+#include "weir/engine/topic_names.h"
 #include "weir/protocol/create_topics.h"
+#include "weir/protocol/describe_configs.h"
 #include "weir/protocol/describe_groups.h"
 #include "weir/protocol/describe_log_dirs.h"
 #include "weir/protocol/incremental_alter_configs.h"
+#include "weir/protocol/weir/mirror_wire.h"
 
 namespace weir::backup {
 namespace {
@@ -62,7 +65,10 @@ class TargetCheck {
         co_return fail(ErrorCode::kInvalidArgument, fmt::format("--config names topic \"{}\", which is not restored", topic));
     }
     WEIR_CO_CHECK(co_await check_topic_permissions());
+    WEIR_CO_CHECK(co_await check_mirrored_topics());
     co_await read_brokers();
+    const auto knows_recoveries = [](const TopicConfigs& options) { return options.contains("weir.sql.hold"); };
+    plan_.records_recovery = !broker_options_.empty() && std::ranges::all_of(broker_options_, knows_recoveries);
     if (input_.args.overwrite && !input_.existing.empty() && has_broker_option("delete.topic.enable", "false"))
       co_return fail(ErrorCode::kTopicDeletionDisabled, "cannot overwrite topics, because delete.topic.enable is false");
     for (const BackupTopic& topic : input_.manifest.topics) {
@@ -155,6 +161,33 @@ class TargetCheck {
         WEIR_CO_CHECK(require_operation(allowed, kReadOperation, "topic", name));
       if (input_.args.overwrite && input_.existing.contains(name))
         WEIR_CO_CHECK(require_operation(allowed, kDeleteOperation, "topic", name));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> check_mirrored_topics() {
+    protocol::DescribeConfigsRequest request;
+    const auto add = [&](std::string_view topic) {
+      auto& resource = request.resources.emplace_back();
+      resource.resource_type = static_cast<int8_t>(client::ResourceType::kTopic);
+      resource.resource_name = topic;
+      resource.configuration_keys = {std::string(kMirrorTopicKey)};
+    };
+    for (const auto& [name, id] : input_.existing) add(name);
+    if (input_.schemas.adds_records()) add(registry::kSchemasTopic);
+    if (input_.writes_catalog) add(engine::TopicNames("").catalog());
+    if (request.resources.empty()) co_return Result<void>();
+    WEIR_CO_TRY(const auto response, co_await context_.cluster.call_any(std::move(request), context_.patience()));
+    for (const auto& result : response.results) {
+      for (const auto& entry : result.configs) {
+        if (entry.name != kMirrorTopicKey || !entry.value) continue;
+        const MirrorTopic state = MirrorTopic::decode(*entry.value);
+        if (!state.is_read_only()) continue;
+        co_return fail(ErrorCode::kPolicyViolation,
+                       fmt::format("cannot restore topic \"{0}\", which is a read-only copy of mirror \"{1}\"\n"
+                                   "select other topics with --topic, or run weir mirror promote {1} first",
+                                   result.resource_name, state.mirror));
+      }
     }
     co_return Result<void>();
   }

@@ -17,6 +17,7 @@ struct RestorePlan {
   std::map<std::string, TopicPlan> topics;
   std::vector<std::string> notes;
   std::vector<std::string> warnings;
+  bool records_recovery = false;  // the options of all brokers show that they know recoveries
 };
 
 struct RestoreInput {
@@ -25,10 +26,11 @@ struct RestoreInput {
   const std::map<std::string, RecordSummary>& records;  // by topic
   const std::map<std::string, Uuid>& existing;          // the topics of the backup that the cluster has
   const SchemaRestore& schemas;
+  bool writes_catalog = false;  // that of the cluster's SQL objects
 };
 
-// Errors: kInvalidArgument for a malformed --config; kPermissionDenied; kNonEmptyGroup; the error with which the cluster would
-// reject a part of the restore.
+// Errors: kInvalidArgument for a malformed --config; kPermissionDenied; kNonEmptyGroup; kPolicyViolation for a mirrored topic;
+// the error with which the cluster would reject a part of the restore.
 Task<Result<RestorePlan>> plan_restore(ClientContext* context, RestoreInput input);
 
 // Sets `overrides`, and removes those of `previous` that it lacks. Retries if a connection fails.
