@@ -5,11 +5,13 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/controller/partition_change.h"
 #include "weir/metadata/controller/tokens.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/quorum_waits.h"
+#include "weir/node/recovery/declared_snapshot.h"
 #include "weir/node/tier_store.h"
 #include "weir/tier/tier_manager.h"
 
@@ -114,10 +116,10 @@ Task<Result<void>> Broker::open() {
   replication::PartitionManager& partitions = directories_.partitions();
   WEIR_CO_TRY(auto store, co_await open_tier_store(tier_environment_, options.static_config, background_stop_.token()));
   WEIR_CO_CHECK(co_await init_authentication());  // first: stop() expects all of the following members, or none
-  tier_ =
-      std::make_unique<tier::TierManager>(tier::TierServices{tier_environment_, metadata, options.static_config, context_.codecs,
-                                                             self, options.server.cluster_id, background_stop_.token()},
-                                          partitions, std::move(store));
+  tier_ = std::make_unique<tier::TierManager>(
+      tier::TierServices{tier_environment_, metadata, options.static_config, context_.codecs, self, options.server.cluster_id,
+                         background_stop_.token(), [this] { return has_declared_snapshot(context_); }},
+      partitions, std::move(store));
   fetch_sessions_ =
       std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, context_.environment.random.word());
   peers_ = std::make_unique<NodePeers>(context_, metadata);
@@ -263,10 +265,12 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
   for (const storage::DirectoryInfo& directory : opened) {
     if (!directory.failure) online.push_back(directory.id);
   }
-  const bool is_whole = !directories_.partitions().may_lack_records(*controller_.metadata().image());
+  const metadata::MetadataImage& image = *controller_.metadata().image();
+  // A snapshot needs new epochs. With eligible leader replicas, every restart begins them.
+  const bool needs_epochs = has_declared_snapshot(context_) && !metadata::is_elr_enabled(image);
+  const bool is_whole = !needs_epochs && !directories_.partitions().may_lack_records(image);
   auto request = node::registration(context_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
-  if (!is_whole || request.previous_broker_epoch < 0)
-    directories_.incarnation().add_intact_topics(*controller_.metadata().image(), request);
+  if (!is_whole || request.previous_broker_epoch < 0) directories_.incarnation().add_intact_topics(image, request);
   return request;
 }
 
@@ -410,6 +414,7 @@ Task<void> Broker::drain_requests() {
 Task<Result<void>> Broker::stop() {
   if (epoch_ != kNoBrokerEpoch) co_await controlled_shutdown();
   if (!context_.options.is_broker && server_ != nullptr) co_await controller_.metadata().quorum().hand_over();
+  if (tier_ != nullptr) co_await tier_->close();
   background_stop_.request_stop();
   if (server_ != nullptr) controller_.metadata().unsubscribe(*server_);
   if (server_ != nullptr) co_await drain_requests();

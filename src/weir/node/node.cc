@@ -9,6 +9,7 @@
 #include "weir/node/auth/broker_access_control.h"
 #include "weir/node/mirror_service.h"
 #include "weir/node/mqtt/mqtt_service.h"
+#include "weir/node/recovery/declared_snapshot.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/sql/pg_service.h"
 #include "weir/node/tier/cluster_saver.h"
@@ -33,6 +34,7 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   const BrokerAccessControl& gatekeeper = add<BrokerAccessControl>(around_, broker);
   entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption);
   add<AuditWriter>(around_, broker);
+  parts_.push_back(make_snapshot_recorder(around_, broker));
   parts_.push_back(make_cluster_saver(around_, broker));
   parts_.push_back(make_mirror_service(around_, broker));
   sql_ = &add<SqlService>(around_, broker, gatekeeper);

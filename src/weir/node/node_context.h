@@ -55,6 +55,7 @@ struct NodeContext {
   runtime::Event ready;
   runtime::StopToken stop;           // requested when the node is asked to stop
   runtime::StopSource abort_source;  // aborts startup on a fatal error, or if startup is blocking a requested shutdown
+  int64_t declared_snapshot = 0;     // the number in its marker, until it is recorded; see recovery/declared_snapshot.h
   std::optional<Error> failure;
   runtime::WaitQueue failure_waiters;  // notified when `failure` is set
 };

@@ -7,6 +7,7 @@
 #include "weir/metadata/mirrors.h"
 #include "weir/metadata/recoveries.h"
 #include "weir/metadata/topic_config.h"
+#include "weir/node/recovery/snapshot_marker.h"
 
 namespace weir::node {
 
@@ -25,7 +26,11 @@ engine::SqlHold sql_hold_of(const metadata::ConfigContext& config, const TextMap
   const Recoveries recoveries = parse_recoveries(recovery_entries);
   const Recovery* const open = open_recovery(recoveries);
   if (open != nullptr && open->kind == RecoveryKind::kSnapshot) return engine::SqlHold::kSnapshot;
-  return metadata::effective_broker_number(config, "weir.sql.hold") != 0 ? engine::SqlHold::kOption : engine::SqlHold::kNone;
+  // A former primary starts with the option, whatever value its metadata has from the last promotion.
+  const metadata::MetadataImage without_options;
+  const bool is_set = metadata::effective_broker_number(config, "weir.sql.hold") != 0 ||
+                      metadata::effective_broker_number({without_options, config.fixed, config.broker}, "weir.sql.hold") != 0;
+  return is_set ? engine::SqlHold::kOption : engine::SqlHold::kNone;
 }
 
 }  // namespace
@@ -58,8 +63,20 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   const metadata::ConfigContext config{*image, *config_, next.node};
   next.recovery_entries = metadata::find_recovery_entries(*image);
   std::erase_if(next.recovery_entries, [](const auto& entry) { return is_recovery_effects_key(entry.first); });
+  if (declared_snapshot_ != 0) {
+    const Recoveries known = parse_recoveries(next.recovery_entries);
+    const Recovery provisional{.id = provisional_id_,
+                               .kind = RecoveryKind::kSnapshot,
+                               .number = next_recovery_number(known),
+                               .is_open = true,
+                               .has_sql_state = true};
+    if (is_snapshot_recorded(known, declared_snapshot_))
+      declared_snapshot_ = 0;
+    else
+      next.recovery_entries.merge(recovery_header_entry(provisional));
+  }
   next.hold = sql_hold_of(config, next.recovery_entries);
-  next.wants_state_in_topics = metadata::effective_broker_value(config, "weir.sql.state") == "topics";
+  next.shares_objects = next.shares_objects || metadata::effective_broker_value(config, "weir.sql.state") == "topics";
   if (next != membership_) changed_.set();
   membership_ = std::move(next);
   if (has_catalog || !membership_.export_topic.is_zero()) on_catalog_();

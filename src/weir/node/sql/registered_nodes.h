@@ -20,6 +20,12 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
   // Call it before subscribing. `self` has this node's ID and address. `on_catalog` is called for each image that has the shared
   // SQL catalog, or a backup's request for the objects.
   void start(engine::ClusterMembership self, const metadata::StaticConfig& config, Callback<> on_catalog);
+  // Call it before subscribing, with NodeContext::declared_snapshot. Until the record of that recovery exists, the membership has
+  // an open one without forks in its place, so that SQL is on hold and leaves the original's replication slots alone.
+  void expect_snapshot(int64_t number, Uuid provisional_id) {
+    declared_snapshot_ = number;
+    provisional_id_ = provisional_id;
+  }
   runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
   // Subscribe last, so that `counter` increases after the authorizer has a change, and in the step that publishes its image.
@@ -39,6 +45,8 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
   engine::ClusterMembership membership_;
   const metadata::StaticConfig* config_ = nullptr;
   Callback<> on_catalog_;
+  int64_t declared_snapshot_ = 0;
+  Uuid provisional_id_;
   runtime::Event changed_;
   runtime::SharedCounter access_changes_;
 };

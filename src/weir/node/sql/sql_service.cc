@@ -60,6 +60,7 @@ Task<Result<void>> SqlService::serve() {
   // Once the catalog is shared, this node has objects to serve and jobs to take, also if its directory is empty.
   nodes_.start({.node = options.server.node_id, .address = address()}, options.static_config,
                [this] { supervisor_->request_start(); });
+  nodes_.expect_snapshot(context_.declared_snapshot, context_.incarnation);
   co_await broker_.services().metadata.subscribe(nodes_);
   is_serving_ = true;
   supervisor_->start(broker_.services(), access_control_, nodes_,
