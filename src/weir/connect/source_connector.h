@@ -1,8 +1,8 @@
 // The interface of a connector that reads another system. SourceTask (source_task.h) writes each batch and its position to Kafka
 // in one transaction, so a connector that can continue from a position is exactly once.
 //
-// An object serves one purpose: describe(), monitor(), drop(), or open() followed by next() until the first error. Then close()
-// is called. Every retry makes a new object. Calls that return a Task never overlap.
+// An object serves one purpose: describe(), monitor(), drop(), or open() followed by next() until the first error or
+// a change of the recoveries. Then close() is called. Every retry makes a new object. Calls that return a Task never overlap.
 //
 // Errors: is_transient() (retry.h) decides whether the source retries or stops. The message is shown to the user.
 #pragma once
@@ -113,12 +113,16 @@ class SourceConnector {
 
   // Called before describe() if the source exists, with the tables that it has so far.
   virtual void set_declared_tables(const std::vector<SourceTable>&) {}
+  // Called before monitor() and drop() in a cluster with recoveries, where the position may name the remote resources.
+  virtual Result<void> set_position(std::string_view) { return {}; }
   // Called for CREATE SOURCE and ALTER SOURCE ... REFRESH, also in a dry run, so it changes nothing. Checks that the source can
   // work, and returns its tables. `position` is empty for a new source; otherwise fail if the options cannot continue from it.
   virtual Task<Result<std::vector<SourceTable>>> describe(std::string position, rpc::Patience patience) = 0;
 
   // Connects, and creates the remote resources if necessary.
   virtual Task<Result<void>> open(SourceStart start, rpc::Patience patience) = 0;
+  // After open(): the ID of the recovery because of which it reads its tables again, or zero.
+  virtual Uuid rereads_after() const { return {}; }
   // Returns as soon as there are records: all that are available, up to about `bytes_max`. At `patience.deadline`, about a second
   // away, returns a batch without records instead of an error. All earlier batches have been committed and acknowledged.
   virtual Task<Result<SourceBatch>> next(size_t bytes_max, rpc::Patience patience) = 0;

@@ -8,6 +8,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
+#include "weir/client/recoveries.h"
 #include "weir/client/transaction.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/version_header.h"
@@ -52,6 +53,11 @@ Error lost_topic_error(std::string_view topic) {
   return {ErrorCode::kUnavailable, fmt::format("topic \"{}\" was deleted, so its table is read again", topic)};
 }
 
+// It differs after a recovery was added or finished.
+std::pair<size_t, bool> recovery_stage(const Recoveries& recoveries) {
+  return {recoveries.size(), open_recovery(recoveries) != nullptr};
+}
+
 }  // namespace
 
 Task<Result<void>> fence_source(client::Cluster* cluster, std::string source, client::Patience patience) {
@@ -80,13 +86,14 @@ Task<void> SourceTask::run(runtime::StopToken stop) {
   for (bool again = true; again;) {
     const Result<void> ended = co_await attempt();
     status_.lag_ms = status_.lag_bytes = -1;
-    again = co_await retry_.after_failure(ended.error(), stop);
+    if (!ended) again = co_await retry_.after_failure(ended.error(), stop);
   }
 }
 
 Task<Result<void>> SourceTask::attempt() {
   client::Transaction transaction(cluster_, source_transaction_options(spec_.name));
   transaction_ = &transaction;
+  recovery_stage_ = recovery_stage(context_.recoveries());
   Result<std::vector<std::string>> topics = co_await take_over();
   Result<std::unique_ptr<SourceConnector>> connector = topics ? make_connector() : fail(source_write_error(topics.error()));
   Result<void> ended;
@@ -101,6 +108,7 @@ Task<Result<void>> SourceTask::attempt() {
     checkpoint_.is_past_cut = checkpoint_.is_past_cut || !start.lost_tables.empty();
     ended = co_await (*connector)->open(std::move(start), within(kSourceRequestTimeMax));
     checkpoint_.topics = std::move(*topics);
+    if (ended) ended = co_await store_reread((*connector)->rereads_after());
     if (ended) ended = co_await copy(connector->get());
     co_await (*connector)->close();
   } else {
@@ -116,6 +124,16 @@ Task<Result<void>> SourceTask::attempt() {
 
 Result<std::unique_ptr<SourceConnector>> SourceTask::make_connector() {
   return make_source_connector(context_, {spec_.name, cluster_.cluster_id()}, spec_.options);
+}
+
+Task<Result<void>> SourceTask::store_reread(Uuid recovery) {
+  if (recovery.is_zero()) co_return Result<void>();
+  ObjectEffects effects{.object = spec_.name, .object_kind = "source", .is_of_connector = true};
+  effects.effects.push_back({.kind = RecoveryEffect::Kind::kReadsAgain});
+  const Result<void> stored = co_await client::store_recovery_entries(
+      cluster_, recovery_effects_entry(recovery, std::move(effects)), within(kSourceRequestTimeMax));
+  if (!stored) co_return fail(source_write_error(stored.error()));
+  co_return stored;
 }
 
 Task<Result<void>> SourceTask::wait_for_turn() {
@@ -151,7 +169,8 @@ Task<Result<std::vector<std::string>>> SourceTask::take_over() {
   std::vector<client::TopicPtr> metadata;
   for (const SourceTable& table : spec_.tables) {
     if (!stored && !table.columns.empty()) {
-      WEIR_CO_TRY(const bool is_foreign, co_await has_foreign_records(&cluster_, table.topic, &stored, patience));
+      WEIR_CO_TRY(const bool is_foreign,
+                  co_await has_foreign_records(&context_, &cluster_, spec_.name, table.topic, &stored, patience));
       if (is_foreign) co_return fail(foreign_records_error(table.topic));
     }
     cluster_.forget(table.topic);
@@ -174,13 +193,20 @@ Task<Result<void>> SourceTask::start_cuts(std::vector<client::TopicPtr> topics, 
   const TimestampMs now = context_.env().clock.wall_ms();
   client::Admin admin(cluster_);
   for (const client::TopicPtr& topic : topics) {
-    if (const std::optional<Offset> end = stored_end_of(checkpoint_, topic->name, topic->id)) {
-      cuts_.add_table(topic->name, topic->id, *end, kNoTimestamp);
-      continue;
+    std::optional<Offset> end = stored_end_of(checkpoint_, topic->name, topic->id);
+    TimestampMs time = kNoTimestamp;
+    // A recovery copies the checkpoint and the tables up to different points.
+    const auto has_forked = [&](const Recovery& one) { return !one.is_clean() && one.find_topic(topic->id) != nullptr; };
+    if (!end || std::ranges::any_of(context_.recoveries(), has_forked)) {
+      WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic->name, {PartitionIndex(0)}, client::kLatest, patience));
+      WEIR_ASSERT(ends.size() == 1, ends.size());
+      const Offset listed = ends.front().offset;
+      if (!end || (listed != *end && listed != end->next())) {  // a marker follows the last record
+        end = listed;
+        time = now;
+      }
     }
-    WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic->name, {PartitionIndex(0)}, client::kLatest, patience));
-    WEIR_ASSERT(ends.size() == 1, ends.size());
-    cuts_.add_table(topic->name, topic->id, ends.front().offset, now);
+    cuts_.add_table(topic->name, topic->id, *end, time);
   }
   if (checkpoint_.position.empty()) cuts_.cut(std::vector<TableCompleteness>(topics.size()), now, checkpoint_);
   next_topic_check_ = context_.env().executor.now() + kSourceTopicCheckInterval;
@@ -229,6 +255,7 @@ Task<Result<void>> SourceTask::copy(SourceConnector* connector) {
   runtime::Executor& executor = context_.env().executor;
   if (status_.state == State::kStarting) connector->update_status(status_);
   while (!stop_.stop_requested()) {
+    if (recovery_stage(context_.recoveries()) != recovery_stage_) co_return Result<void>();
     if (has_tables() && executor.now() >= next_topic_check_) WEIR_CO_CHECK(co_await check_topics());
     if (has_tables() && executor.now() >= next_listing_) co_await list_ends();
     const std::set<size_t> requested = snapshots_;

@@ -15,6 +15,7 @@
 
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "weir/connect/retry.h"
@@ -61,10 +62,12 @@ class SourceTask final : private CommittedRecords, private SourceFence {
  private:
   Task<Result<void>> scan(size_t table, Visitor* visitor, runtime::StopToken stop) override;
   Task<Result<void>> confirm() override;
-  // These return only with an error.
+  // These return with an error, or if the recoveries have changed and the connector must be opened again.
   Task<Result<void>> attempt();
   Task<Result<void>> copy(SourceConnector* connector);
   Result<std::unique_ptr<SourceConnector>> make_connector();
+  // Adds the source to the effects of `recovery`, unless that is zero.
+  Task<Result<void>> store_reread(Uuid recovery);
   // Resolves once this task may take the transactional ID.
   Task<Result<void>> wait_for_turn();
   // Takes the transactional ID, reads the checkpoint and commits it under this task's name. Returns the IDs of the topics.
@@ -93,6 +96,7 @@ class SourceTask final : private CommittedRecords, private SourceFence {
   const std::string writer_;
   runtime::StopToken stop_;
   client::Transaction* transaction_ = nullptr;  // of the current attempt
+  std::pair<size_t, bool> recovery_stage_;      // at its beginning
   bool has_written_ = false;
   bool is_contested_ = false;  // the last attempt was fenced, or its transaction timed out
   Checkpoint checkpoint_;

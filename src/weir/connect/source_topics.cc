@@ -19,7 +19,10 @@ constexpr Duration kSourceScanPoll = 10ms;     // a poll does not return for tra
 
 class LastValue final : public CommittedRecords::Visitor {
  public:
-  void on_record(std::string_view, std::optional<std::string_view> value) override { last = value; }
+  void on_record(std::string_view, std::optional<std::string_view> value) override {
+    if (value || !skips_tombstones) last = value;
+  }
+  bool skips_tombstones = false;
   std::optional<std::string> last;
 };
 
@@ -45,6 +48,23 @@ Task<Result<void>> scan_offsets(client::Cluster* cluster, std::string topic, Par
   }
   co_await consumer.close();
   co_return outcome;
+}
+
+// Reads ever longer tails of partition 0. Markers and aborted records can follow the last value.
+Task<Result<void>> find_last_value(client::Cluster* cluster, std::string topic, Offset end, LastValue* found,
+                                   client::Patience patience) {
+  constexpr int64_t kGrowth = 64;
+  for (int64_t count = kGrowth, begin = end.value(); begin > 0 && !found->last; count *= kGrowth) {
+    begin = std::max<int64_t>(end.value() - count, 0);
+    WEIR_CO_CHECK(co_await scan_offsets(cluster, topic, PartitionIndex(0), Offset(begin), end, found, patience));
+  }
+  co_return Result<void>();
+}
+
+bool is_event_of_source(std::string_view value, std::string_view source) {
+  StoredJson event(value);
+  const codec::JsonValue* const origin = event["source"];
+  return origin != nullptr && event.text(origin->field("connector")) == "weir" && event.text(origin->field("name")) == source;
 }
 
 }  // namespace
@@ -76,7 +96,6 @@ Result<Checkpoint> parse_checkpoint(std::string_view text) {
 
 Task<Result<std::optional<Checkpoint>>> read_checkpoint(client::Cluster* cluster, std::string source, std::string connector,
                                                         client::Isolation end, client::Patience patience) {
-  constexpr int64_t kGrowth = 64;
   const std::string topic = checkpoint_topic_of(source);
   WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
   // The holder has created the topic, so this is a broker with stale metadata.
@@ -86,11 +105,7 @@ Task<Result<std::optional<Checkpoint>>> read_checkpoint(client::Cluster* cluster
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {PartitionIndex(0)}, client::kLatest, patience, end));
   WEIR_ASSERT(ends.size() == 1, ends.size());
   LastValue found;
-  // Only markers and aborted records can follow the last checkpoint.
-  for (int64_t count = kGrowth, begin = ends.front().offset.value(); begin > 0 && !found.last; count *= kGrowth) {
-    begin = std::max<int64_t>(ends.front().offset.value() - count, 0);
-    WEIR_CO_CHECK(co_await scan_offsets(cluster, topic, PartitionIndex(0), Offset(begin), ends.front().offset, &found, patience));
-  }
+  WEIR_CO_CHECK(co_await find_last_value(cluster, topic, ends.front().offset, &found, patience));
   if (!found.last) co_return std::nullopt;
   Result<Checkpoint> checkpoint = parse_checkpoint(*found.last);
   if (!checkpoint) co_return fail(checkpoint.error().within(fmt::format("topic \"{}\"", topic)));
@@ -138,13 +153,19 @@ Task<Result<void>> create_source_topics(client::Cluster* cluster, std::string so
   co_return Result<void>();
 }
 
-Task<Result<bool>> has_foreign_records(client::Cluster* cluster, std::string topic, const std::optional<Checkpoint>* checkpoint,
-                                       client::Patience patience) {
+Task<Result<bool>> has_foreign_records(const Context* context, client::Cluster* cluster, std::string source, std::string topic,
+                                       const std::optional<Checkpoint>* checkpoint, client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
   if (existing.empty() || (*checkpoint && is_among((*checkpoint)->topics, existing.front()->id.text()))) co_return false;
   client::Admin admin(*cluster);
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
-  co_return std::ranges::any_of(ends, [](const client::PartitionOffset& end) { return end.offset.value() > 0; });
+  if (std::ranges::none_of(ends, [](const client::PartitionOffset& end) { return end.offset.value() > 0; })) co_return false;
+  const auto has_topic = [&](const Recovery& recovery) { return recovery.find_topic(existing.front()->id) != nullptr; };
+  if (ends.size() > 1 || std::ranges::none_of(context->recoveries(), has_topic)) co_return true;
+  LastValue found;
+  found.skips_tombstones = true;
+  WEIR_CO_CHECK(co_await find_last_value(cluster, topic, ends.front().offset, &found, patience));
+  co_return found.last && !is_event_of_source(*found.last, source);
 }
 
 Error foreign_records_error(std::string_view topic) {

@@ -45,9 +45,9 @@ Task<Result<void>> scan_topic(client::Cluster* cluster, std::string topic, Commi
 Task<Result<void>> create_source_topics(client::Cluster* cluster, std::string source, const std::vector<SourceTable>* tables,
                                         client::Patience patience);
 
-// Whether the topic has records that were not written under `checkpoint`.
-Task<Result<bool>> has_foreign_records(client::Cluster* cluster, std::string topic, const std::optional<Checkpoint>* checkpoint,
-                                       client::Patience patience);
+// Whether the topic has records that were written neither under `checkpoint`, nor by `source` in the original of a recovery.
+Task<Result<bool>> has_foreign_records(const Context* context, client::Cluster* cluster, std::string source, std::string topic,
+                                       const std::optional<Checkpoint>* checkpoint, client::Patience patience);
 // The error for the topic of a table, if that is so.
 Error foreign_records_error(std::string_view topic);
 

@@ -74,6 +74,10 @@ std::string position_text(const Position& position) {
   codec::JsonWriter json;
   json.begin_object().field("version", kPositionVersion).field("system", position.identity.system);
   json.field("timeline", position.identity.timeline).field("database", position.identity.database).field("slot", position.slot);
+  if (!position.recovery.is_zero()) {
+    json.field("recovery", position.recovery.text()).field("cluster", position.cluster);
+    json.field("original_slot", position.original_slot);
+  }
   json.field("lsn", position.lsn)
       .field("restart_lsn", position.restart_lsn)
       .field("partial_commit_lsn", position.partial_commit_lsn);
@@ -102,6 +106,11 @@ Result<Position> parse_position(std::string_view text) {
   json.integer(json["version"], kPositionVersion, kPositionVersion);
   position.identity = {json.text(json["system"]), json.text(json["timeline"]), json.text(json["database"])};
   position.slot = json.text(json["slot"]);
+  if (json["recovery"] != nullptr) {
+    position.recovery = Uuid::parse(json.text(json["recovery"])).value_or(Uuid());
+    position.cluster = json.text(json["cluster"]);
+    position.original_slot = json.text(json["original_slot"]);
+  }
   position.lsn = count("lsn");
   position.restart_lsn = count("restart_lsn");
   position.partial_commit_lsn = count("partial_commit_lsn");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/uuid.h"
 
 namespace weir::connect::cdc {
 
@@ -77,6 +78,10 @@ struct Position {
   uint64_t partial_changes = 0;
   int64_t valid_from_us = 0;  // of the last transaction; 0 if it is not known
   std::vector<TableProgress> tables;
+  // As in SlotPlan. The other two are stored only with a recovery.
+  Uuid recovery = {};
+  std::string cluster = {};  // that wrote the position
+  std::string original_slot = {};
 };
 
 std::string position_text(const Position& position);

@@ -12,6 +12,7 @@
 #include "weir/connect/cdc/publication.h"
 #include "weir/connect/cdc/relations.h"
 #include "weir/connect/cdc/setup.h"
+#include "weir/connect/cdc/slot_plan.h"
 
 namespace weir::connect::cdc {
 namespace {
@@ -44,8 +45,9 @@ std::vector<TableProgress> progress_of_tables(const std::vector<ListedTable>& li
                                               const SourceStart& start, bool forgets) {
   std::vector<TableProgress> tables;
   for (const ListedTable& table : listed) {
-    // The topic can remain from a time when the table was captured.
-    tables.push_back({.name = table.name.quoted(), .has_older_rows = stored.lsn != 0});
+    // The topic can remain from a time when the table was captured, or come from a recovery.
+    const bool has_older_rows = stored.lsn != 0 || !is_among(start.empty_tables, tables.size());
+    tables.push_back({.name = table.name.quoted(), .has_older_rows = has_older_rows});
     TableProgress& progress = tables.back();
     const auto found = std::ranges::find(stored.tables, progress.name, &TableProgress::name);
     if (found == stored.tables.end()) continue;
@@ -61,16 +63,27 @@ std::vector<TableProgress> progress_of_tables(const std::vector<ListedTable>& li
   return tables;
 }
 
+std::string how_to_drop(const Settings& settings) {
+  return fmt::format("run in database {}: SELECT pg_drop_replication_slot('{}'); DROP PUBLICATION {};",
+                     settings.server.address.database, settings.slot, postgres::quote_identifier(settings.publication));
+}
+
 class PostgresSource final : public SourceConnector {
  public:
   PostgresSource(Context& context, Settings settings) : context_(context), settings_(std::move(settings)) {}
 
   void set_declared_tables(const std::vector<SourceTable>& tables) override { declared_ = tables; }
+  Result<void> set_position(std::string_view position) override {
+    WEIR_TRY(stored_, parse_position(position));
+    plan_ = plan_slot(settings_, stored_, context_.recoveries());
+    return {};
+  }
 
   Task<Result<std::vector<SourceTable>>> describe(std::string position, rpc::Patience patience) override {
     limit_timeout(patience.deadline);
     WEIR_CO_CHECK(co_await inspect(position, patience.stop));
-    if (position.empty() && server_.has_slot && settings_.is_slot_named) {
+    const bool is_slot_inherited = plan_.is_final && plan_.has_tables && server_.slot_pid == 0;
+    if (position.empty() && server_.has_slot && settings_.is_slot_named && !is_slot_inherited) {
       co_return fail(SqlState::kDuplicateObject,
                      fmt::format("replication slot {} already exists; the source creates its own slot, so choose another name",
                                  settings_.slot));
@@ -95,7 +108,9 @@ class PostgresSource final : public SourceConnector {
     const std::string loss = is_new ? "" : reason_for_new_slot();
     const bool needs_slot = is_new || !loss.empty();
     fence_ = start.fence;
+    if (plan_.is_first_run && (is_new ? plan_.has_tables : needs_slot)) rereads_after_ = plan_.recovery;
     WEIR_CO_CHECK(co_await fence_->confirm());
+    WEIR_CO_CHECK(co_await drop_obsolete_slots());
     if (needs_slot) WEIR_CO_CHECK(co_await drop_unchanged_slot(connection_.get(), &settings_, &server_));
     if (!needs_slot && server_.is_slot_user_alike) WEIR_CO_CHECK(co_await release_slot(connection_.get(), &settings_, &server_));
     if (!server_.has_publication) {
@@ -109,6 +124,9 @@ class PostgresSource final : public SourceConnector {
     WEIR_CO_CHECK(co_await configure_slot_failover(replication_.get(), &settings_));
     position.identity = history_.identity;
     position.slot = settings_.slot;
+    position.recovery = plan_.recovery;
+    position.cluster = settings_.cluster_id;
+    position.original_slot = plan_.original_slot;
     position.tables = progress_of_tables(listed_, stored_, start, needs_slot);
     for (TableProgress& table : position.tables) {
       // A large value may come from a transaction that the promoted standby did not receive.
@@ -127,6 +145,8 @@ class PostgresSource final : public SourceConnector {
     co_return started;
   }
 
+  Uuid rereads_after() const override { return rereads_after_; }
+
   Task<Result<SourceBatch>> next(size_t bytes_max, rpc::Patience patience) override {
     Result<SourceBatch> batch = co_await capture_->next(bytes_max, std::move(patience));
     if (!batch) co_return fail(co_await recover(batch.error()));
@@ -138,6 +158,7 @@ class PostgresSource final : public SourceConnector {
   void update_status(Status& status) override { capture_->update_status(status); }
 
   Task<Result<std::vector<std::string>>> monitor(rpc::Patience patience) override {
+    if (is_slot_of_original()) co_return std::vector<std::string>();
     limit_timeout(patience.deadline);
     WEIR_CO_TRY(connection_, co_await connect(false, patience.stop));
     WEIR_CO_TRY(std::vector<std::string> warnings, co_await limit_retained_wal(connection_.get(), &settings_));
@@ -145,24 +166,28 @@ class PostgresSource final : public SourceConnector {
     warnings.insert(warnings.end(), more.begin(), more.end());
     WEIR_CO_TRY(const std::vector<std::string> failures, co_await withdraw_unpublishable_tables(connection_.get(), &settings_));
     warnings.insert(warnings.end(), failures.begin(), failures.end());
+    if (!plan_.is_final) co_return warnings;
+    WEIR_CO_TRY(const std::vector<std::string> unused, co_await unused_slot_warnings(connection_.get(), &settings_));
+    warnings.insert(warnings.end(), unused.begin(), unused.end());
     co_return warnings;
   }
 
   Task<Result<void>> drop(rpc::Patience patience) override {
     limit_timeout(patience.deadline);
-    Result<ConnectionPtr> connection = co_await connect(false, patience.stop);
-    Result<void> dropped;
-    if (connection)
-      dropped = co_await drop_slot_and_publication(connection->get(), &settings_);
-    else
-      dropped = fail(connection.error());
-    if (dropped) co_return dropped;
+    const Result<void> dropped = co_await drop_own_slots(patience.stop);
+    if (!dropped) {
+      co_return fail(dropped.error().code(),
+                     fmt::format("could not remove the replication slot, which retains WAL, or the publication: {}; {}",
+                                 dropped.error().message(), how_to_drop(settings_)));
+    }
+    if (!is_slot_of_original() && plan_.original_slot.empty()) co_return dropped;
+    const Settings original = is_slot_of_original() ? settings_ : with_slot(settings_, plan_.original_slot);
+    WEIR_CO_TRY(const ServerState server, co_await read_server_state(connection_.get(), &original));
+    if (!server.has_slot) co_return dropped;
     co_return fail(
-        dropped.error().code(),
-        fmt::format("could not remove the replication slot, which retains WAL, or the publication: {}; run in database {}: "
-                    "SELECT pg_drop_replication_slot('{}'); DROP PUBLICATION {};",
-                    dropped.error().message(), settings_.server.address.database, settings_.slot,
-                    postgres::quote_identifier(settings_.publication)));
+        SqlState::kObjectNotInPrerequisiteState,
+        "the recovery is open, so the original keeps its replication slot, which retains WAL; if the original is gone, " +
+            how_to_drop(original));
   }
 
   Task<void> close() override {
@@ -173,6 +198,24 @@ class PostgresSource final : public SourceConnector {
   }
 
  private:
+  // A restored source takes a named slot only when it runs.
+  bool is_slot_of_original() const { return plan_.is_open && plan_.is_first_run && plan_.original_slot.empty(); }
+
+  Task<Result<void>> drop_obsolete_slots() {
+    for (const std::string& slot : plan_.obsolete_slots) {
+      const Settings obsolete = with_slot(settings_, slot);
+      WEIR_CO_CHECK(co_await drop_slot_and_publication(connection_.get(), &obsolete));
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> drop_own_slots(runtime::StopToken stop) {
+    WEIR_CO_TRY(connection_, co_await connect(false, std::move(stop)));
+    if (is_slot_of_original()) co_return Result<void>();
+    WEIR_CO_CHECK(co_await drop_obsolete_slots());
+    co_return co_await drop_slot_and_publication(connection_.get(), &settings_);
+  }
+
   void limit_timeout(Deadline deadline) {
     settings_.timeout = std::clamp<Duration>(deadline.when - context_.env().executor.now(), 1s, settings_.timeout);
     Duration& connect_timeout = settings_.server.address.connect_timeout;
@@ -198,12 +241,8 @@ class PostgresSource final : public SourceConnector {
 
   // Connects, reads the state of the server and the table names, and checks that the source can continue from `position`.
   Task<Result<void>> inspect(std::string position, runtime::StopToken stop) {
-    WEIR_CO_TRY(stored_, parse_position(position));
-    // The default name ends in a hash of the cluster, so a source that was restored into another cluster gets its own slot.
-    const auto stem = [](std::string_view slot) { return slot.substr(0, slot.rfind('_')); };
-    const bool is_restored =
-        !settings_.is_slot_named && stored_.slot.size() == settings_.slot.size() && stem(stored_.slot) == stem(settings_.slot);
-    if (stored_.lsn != 0 && stored_.slot != settings_.slot && !is_restored) {
+    WEIR_CO_CHECK(set_position(position));
+    if (!plan_.may_continue) {
       co_return fail(SqlState::kInvalidParameterValue,
                      fmt::format("the source uses replication slot {}; to change the slot, drop the source and create it again",
                                  stored_.slot));
@@ -230,8 +269,9 @@ class PostgresSource final : public SourceConnector {
   // Returns why the slot no longer has all changes after the stored position, or "".
   std::string reason_for_new_slot() const {
     if (has_other_history_) return "the database was restored, failed over or replaced";
-    if (stored_.slot != settings_.slot)
-      return fmt::format("replication slot {} belongs to the cluster of the backup", stored_.slot);
+    if (stored_.slot != settings_.slot) return fmt::format("replication slot {} belongs to the original cluster", stored_.slot);
+    if (plan_.unclean)
+      return fmt::format("the {} may have left the tables at another point than the source", name_of(*plan_.unclean));
     if (!server_.has_publication) return fmt::format("publication {} did not exist", settings_.publication);
     if (!server_.has_slot) return fmt::format("replication slot {} was dropped", settings_.slot);
     if (server_.is_slot_lost) return fmt::format("replication slot {} exceeded max_slot_wal_keep_size", settings_.slot);
@@ -262,13 +302,15 @@ class PostgresSource final : public SourceConnector {
   SourceFence* fence_ = nullptr;  // set by open()
   ConnectionPtr connection_;
   ConnectionPtr replication_;  // until capture_ takes it over
-  Position stored_;            // these five are set by inspect()
+  Position stored_;            // these six are set by inspect()
+  SlotPlan plan_;
   ServerState server_;
   ServerHistory history_;
   bool has_other_history_ = false;
   std::vector<postgres::TableName> selected_;
   std::vector<SourceTable> declared_;
   std::vector<ListedTable> listed_;
+  Uuid rereads_after_;
   std::optional<Capture> capture_;
 };
 

@@ -10,10 +10,10 @@
 namespace weir::connect::cdc {
 namespace {
 
-// The arguments are the publication and the owner's comment.
+// The arguments are the publication and ownership_condition().
 constexpr std::string_view kOwnMembersQuery = R"(
 SELECT nspname, relname FROM pg_publication p JOIN pg_publication_rel ON prpubid = p.oid JOIN pg_class c ON c.oid = prrelid
-JOIN pg_namespace s ON s.oid = relnamespace WHERE pubname = {} AND obj_description(p.oid, 'pg_publication') = {})";
+JOIN pg_namespace s ON s.oid = relnamespace WHERE pubname = {} AND {})";
 
 std::string alter_publication(const Settings& settings, std::string_view action) {
   return fmt::format("ALTER PUBLICATION {} {};", postgres::quote_identifier(settings.publication), action);
@@ -62,8 +62,8 @@ Result<void> check_may_create_publication(const Settings& settings, const Server
 
 Task<Result<std::vector<ListedTable>>> read_own_members(postgres::Connection* connection, const Settings* settings) {
   WEIR_CO_TRY(const postgres::QueryResult result,
-              co_await connection->query(fmt::format(kOwnMembersQuery, postgres::quote_literal(settings->publication),
-                                                     postgres::quote_literal(settings->owner_comment))));
+              co_await connection->query(
+                  fmt::format(kOwnMembersQuery, postgres::quote_literal(settings->publication), ownership_condition(*settings))));
   std::vector<ListedTable> members(result.rows.size());
   for (size_t row = 0; row < members.size(); ++row)
     members[row].name = {std::string(result.text(row, 0)), std::string(result.text(row, 1))};
@@ -91,7 +91,8 @@ Task<Result<void>> create_publication(postgres::Connection* connection, const Se
   WEIR_CO_CHECK(check_may_create_publication(*settings, *server, *tables));
   const Result<postgres::QueryResult> created = co_await connection->query(
       fmt::format("{} COMMENT ON PUBLICATION {} IS {}", create_publication_statement(*settings, *server, ""),
-                  postgres::quote_identifier(settings->publication), postgres::quote_literal(settings->owner_comment)));
+                  postgres::quote_identifier(settings->publication),
+                  postgres::quote_literal(owner_comment(settings->owner, settings->source))));
   if (!created) co_return fail(retrying_duplicate(created.error()));
   WEIR_CO_TRY(std::vector<std::string> changes, co_await publication_changes(connection, settings, tables));
   WEIR_CO_CHECK(co_await change_publication(connection, std::move(changes), kPublicationLockWaitMax));

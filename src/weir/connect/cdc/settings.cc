@@ -14,13 +14,6 @@ constexpr size_t kPostgresNameBytesMax = 63;
 constexpr size_t kSourceNameBytesInSlot = 40;
 constexpr std::string_view kSlotCharacters = "abcdefghijklmnopqrstuvwxyz0123456789_";
 
-// The hash distinguishes the sources of different clusters that read the same server.
-std::string default_slot_name(const SourceIdentity& identity) {
-  std::string name = ascii_lower(identity.name.substr(0, kSourceNameBytesInSlot));
-  for (char& c : name) c = kSlotCharacters.contains(c) ? c : '_';
-  return fmt::format("weir_{}_{:08x}", name, crc32c(as_bytes(identity.cluster_id + "/" + identity.name)));
-}
-
 Result<std::vector<postgres::TableName>> read_table_patterns(Options& options, std::string_view option) {
   WEIR_TRY(std::string text, options.required(option));
   bool is_quoted = false;
@@ -66,18 +59,35 @@ Result<void> read_table_lists(Settings& settings, Options& options) {
 
 }  // namespace
 
+std::string default_slot_name(const std::string& owner, const std::string& source) {
+  std::string name = ascii_lower(source.substr(0, kSourceNameBytesInSlot));
+  for (char& c : name) c = kSlotCharacters.contains(c) ? c : '_';
+  return fmt::format("weir_{}_{:08x}", name, crc32c(as_bytes(owner + "/" + source)));
+}
+
+std::string owner_comment(const std::string& owner, const std::string& source) {
+  return fmt::format("Managed by Weir for source {} of cluster {}", source, owner);
+}
+
+std::string ownership_condition(const Settings& settings) {
+  const bool is_prefix = settings.adopts_publication;
+  return fmt::format("obj_description(p.oid, 'pg_publication') {} {}", is_prefix ? "^@" : "=",
+                     postgres::quote_literal(owner_comment(is_prefix ? "" : settings.owner, settings.source)));
+}
+
 Result<Settings> read_settings(const SourceIdentity& identity, Options& options) {
   Settings settings;
   settings.source = identity.name;
-  settings.owner_comment = fmt::format("Managed by Weir for source {} of cluster {}", identity.name, identity.cluster_id);
+  settings.owner = settings.cluster_id = identity.cluster_id;
   WEIR_TRY(settings.server, read_postgres_server(options));
   WEIR_CHECK(read_table_lists(settings, options));
 
   settings.is_slot_named = options.has("slot");
-  WEIR_TRY(settings.slot, options.text("slot", default_slot_name(identity)));
+  WEIR_TRY(settings.slot, options.text("slot", default_slot_name(identity.cluster_id, identity.name)));
   if (settings.slot.empty() || settings.slot.size() > kPostgresNameBytesMax ||
       settings.slot.find_first_not_of(kSlotCharacters) != std::string::npos)
     return options.invalid("slot", "a slot name has up to 63 lowercase letters, digits and underscores");
+  settings.is_publication_named = options.has("publication");
   WEIR_TRY(settings.publication, options.text("publication", settings.slot));
   if (settings.publication.empty() || settings.publication.size() > kPostgresNameBytesMax)
     return options.invalid("publication", "a publication name has 1 to 63 bytes");

@@ -20,13 +20,13 @@ constexpr int64_t kRetainedWalWarningBytes = int64_t{1} << 30;
 constexpr int kTerminateAttemptsMax = 10;
 constexpr int kTerminateWaitMs = 500;
 
-// The arguments are the slot, the publication and the owner's comment.
+// The arguments are the slot, the publication and ownership_condition().
 constexpr std::string_view kServerStateQuery = R"(
 SELECT current_setting('wal_level'), pg_is_in_recovery(), d.oid,
   (SELECT count(*) FROM pg_replication_slots) < current_setting('max_replication_slots')::int,
   current_setting('max_slot_wal_keep_size') = '-1', current_setting('synchronous_standby_names') LIKE '%*%',
   has_database_privilege(d.oid, 'CREATE'),
-  p.oid IS NOT NULL, obj_description(p.oid, 'pg_publication') = {2},
+  p.oid IS NOT NULL, {2},
   slot_name IS NOT NULL, datoid IS DISTINCT FROM d.oid OR plugin <> 'pgoutput', wal_status = 'lost',
   EXISTS (SELECT FROM pg_stat_activity WHERE pid = active_pid AND usename = current_user
     AND application_name = current_setting('application_name')), coalesce(active_pid, 0),
@@ -34,6 +34,11 @@ SELECT current_setting('wal_level'), pg_is_in_recovery(), d.oid,
 FROM pg_database d
 LEFT JOIN pg_replication_slots ON slot_name = {0} LEFT JOIN pg_publication p ON pubname = {1}
 WHERE datname = current_database())";
+
+// The arguments are the beginning of the owner's comment, and the source's slot.
+constexpr std::string_view kUnusedSlotsQuery = R"(
+SELECT slot_name FROM pg_replication_slots JOIN pg_publication p ON pubname = slot_name
+WHERE obj_description(p.oid, 'pg_publication') ^@ {} AND slot_name <> {} AND database = current_database() AND NOT active)";
 
 std::string megabytes_text(int64_t bytes) { return fmt::format("{} MB", bytes >> 20); }
 
@@ -66,9 +71,9 @@ Task<Result<ServerState>> read_server_state(postgres::Connection* connection, co
   if (integer_of(version) < kServerVersionMin)
     co_return fail(SqlState::kFeatureNotSupported,
                    fmt::format("change data capture requires PostgreSQL 14 or later, but the server has version {}", version));
-  WEIR_CO_TRY(const QueryResult result, co_await connection->query(fmt::format(kServerStateQuery, quote_literal(settings->slot),
-                                                                               quote_literal(settings->publication),
-                                                                               quote_literal(settings->owner_comment))));
+  WEIR_CO_TRY(const QueryResult result,
+              co_await connection->query(fmt::format(kServerStateQuery, quote_literal(settings->slot),
+                                                     quote_literal(settings->publication), ownership_condition(*settings))));
   size_t column = 0;
   const auto next = [&] { return result.text(0, column++); };
   if (const std::string_view level = next(); level != "logical") {
@@ -131,6 +136,20 @@ Task<Result<void>> drop_slot_and_publication(postgres::Connection* connection, c
   if (server.owns_publication)
     WEIR_CO_CHECK(co_await connection->query("DROP PUBLICATION " + quote_identifier(settings->publication)));
   co_return Result<void>();
+}
+
+Task<Result<std::vector<std::string>>> unused_slot_warnings(postgres::Connection* connection, const Settings* settings) {
+  WEIR_CO_TRY(const QueryResult slots,
+              co_await connection->query(fmt::format(kUnusedSlotsQuery, quote_literal(owner_comment("", settings->source)),
+                                                     quote_literal(settings->slot))));
+  std::vector<std::string> warnings;
+  for (size_t row = 0; row < slots.rows.size(); ++row) {
+    warnings.push_back(fmt::format(
+        "replication slot {0}, which a source of this name has created in another cluster, is not in use and retains WAL; if "
+        "that cluster is gone, run in database {1}: SELECT pg_drop_replication_slot('{0}'); DROP PUBLICATION {0};",
+        slots.text(row, 0), settings->server.address.database));
+  }
+  co_return warnings;
 }
 
 Task<Result<std::vector<std::string>>> limit_retained_wal(postgres::Connection* connection, const Settings* settings) {

@@ -55,6 +55,8 @@ Task<Result<void>> drop_unchanged_slot(postgres::Connection* connection, const S
 // Also ends the session that uses the slot.
 Task<Result<void>> drop_slot_and_publication(postgres::Connection* connection, const Settings* settings);
 
+// A recovery without the source's checkpoint does not tell which of these slots was that of the original.
+Task<Result<std::vector<std::string>>> unused_slot_warnings(postgres::Connection* connection, const Settings* settings);
 // Returns warnings about the retained WAL and the server's settings, and drops the slot if it exceeds the limit.
 Task<Result<std::vector<std::string>>> limit_retained_wal(postgres::Connection* connection, const Settings* settings);
 

@@ -124,8 +124,8 @@ Task<Result<void>> check_connector_sources(EngineContext* context, const ObjectS
       const client::Patience patience = context->patience(kSourceTopicsTimeMax);
       WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await context->cluster.refresh({table.topic}, patience));
       if (existing.empty()) continue;
-      WEIR_CO_TRY(const bool is_foreign,
-                  co_await connect::has_foreign_records(&context->cluster, table.topic, &checkpoint, patience));
+      WEIR_CO_TRY(const bool is_foreign, co_await connect::has_foreign_records(&context->connectors, &context->cluster, name,
+                                                                               table.topic, &checkpoint, patience));
       if (is_foreign && !table.columns.empty()) co_return fail(connect::foreign_records_error(table.topic));
       // A consumer may have created the topic, with the broker's retention.
       RowTopic topic{.name = table.topic, .has_key = true, .keeps_all_rows = !table.columns.empty()};

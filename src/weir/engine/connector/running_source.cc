@@ -17,6 +17,22 @@ constexpr Duration kSourceRemoteTimeMax = 15s;  // for DROP and SNAPSHOT
 constexpr Duration kSourceDeleteTimeMax = 30s;
 constexpr Duration kSourceMonitorInterval = 10s;
 
+// Makes a connector for monitor() or drop().
+Task<Result<std::unique_ptr<connect::SourceConnector>>> make_idle_connector(EngineContext* context, std::string source,
+                                                                            const streams::ConnectorOptions* options,
+                                                                            client::Patience patience) {
+  WEIR_CO_TRY(auto connector,
+              connect::make_source_connector(context->connectors, {source, context->cluster.cluster_id()}, *options));
+  if (context->connectors.recoveries().empty()) co_return connector;
+  const auto checkpoint = co_await connect::read_checkpoint(&context->cluster, source, options->connector.value,
+                                                            client::Isolation::kReadCommitted, patience);
+  const Result<void> known =
+      checkpoint ? connector->set_position(*checkpoint ? (*checkpoint)->position : "") : fail(checkpoint.error());
+  if (!known)
+    co_return fail(known.error().within("its checkpoint, which names what it has created in the other system, cannot be read"));
+  co_return connector;
+}
+
 }  // namespace
 
 connect::Status with_pause(connect::Status status, const std::string& reason) {
@@ -28,7 +44,7 @@ connect::Status with_pause(connect::Status status, const std::string& reason) {
 }
 
 Task<std::string> remove_remote_resources(EngineContext* context, std::string source, streams::ConnectorOptions options) {
-  const auto connector = connect::make_source_connector(context->connectors, {source, context->cluster.cluster_id()}, options);
+  const auto connector = co_await make_idle_connector(context, source, &options, context->patience(kSourceRemoteTimeMax));
   Result<void> dropped;
   if (connector) {
     dropped = co_await (*connector)->drop(context->patience(kSourceRemoteTimeMax));
@@ -99,10 +115,11 @@ Task<void> RunningSource::monitor(RunningSource* self) {
   const runtime::StopToken stopping = self->monitor_stop_.token();
   while (co_await runtime::sleep_until(executor, executor.now() + kSourceMonitorInterval, stopping)) {
     const sql::ObjectPtr source = self->object_;
-    const auto connector = connect::make_source_connector(context.connectors, {source->name, context.cluster.cluster_id()},
-                                                          *source->source_connector);
-    if (!connector || context.cluster.cluster_id().empty()) continue;
-    const auto warnings = co_await (*connector)->monitor({Deadline::at(executor.now() + kSourceRemoteTimeMax), stopping});
+    if (context.cluster.cluster_id().empty()) continue;
+    const client::Patience patience{Deadline::at(executor.now() + kSourceRemoteTimeMax), stopping};
+    const auto connector = co_await make_idle_connector(&context, source->name, &*source->source_connector, patience);
+    if (!connector) continue;
+    const auto warnings = co_await (*connector)->monitor(patience);
     co_await (*connector)->close();
     // A source that is retrying reports the same error itself.
     self->monitor_warnings_ = warnings.value_or(std::vector<std::string>());
