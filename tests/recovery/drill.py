@@ -1,4 +1,4 @@
-"""The recovery drill: each way of recovery, with choices that a seed makes. WEIR_TEST_SEEDS=N or N-M replays seeds."""
+"""The recovery drill: each way of recovery, with choices that a seed makes."""
 
 import json
 import os
@@ -17,11 +17,6 @@ SMALL = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions
 # The partition directories that can be behind the others on a standby.
 LAGGING = {"records": ["orders-*"], "outputs": ["invoices-*", "receipts-*"], "state": ["__weir_sql_job*"]}
 RESUMES = [*(f"ALTER SINK {name} RESUME" for name in CONNECTOR_SINKS), "ALTER SOURCE shop RESUME"]
-
-
-def seeds(default):
-    first, _, last = (os.environ.get("WEIR_TEST_SEEDS") or default).partition("-")
-    return range(int(first), int(last or first) + 1)
 
 
 def stop_all(weir, how):
@@ -67,6 +62,11 @@ class Drill(ClusterTest):
         for node in weir.running():
             retry(lambda node=node: "on hold" in node.psql("SELECT * FROM total").stderr, what="the hold")
 
+    def start_on_hold(self, weir):
+        for node in weir.members:
+            node.overrides.append("weir.sql.hold=true")
+        weir.start()
+
     def ends(self, weir):
         copied = "NOT starts_with(topic, '__') OR starts_with(topic, '__weir_sql_job')"
         return weir.live().query(f"SELECT topic, partition, end_offset FROM weir.partitions WHERE {copied} ORDER BY 1, 2")
@@ -89,6 +89,10 @@ class Drill(ClusterTest):
             lambda: standby.live().query("SELECT orders FROM total"), [str(len(self.pipeline.places))], what="the standby's view"
         )
         self.assertIn("on hold", standby.live().psql("DROP SINK invoices").stderr)
+        if self.random.random() < 0.5:  # no job releases its log before the hold
+            self.primary.live().query("ALTER ALERT paid PAUSE", "ALTER ALERT paid RESUME")  # stores what it has sent
+            stop_all(self.primary, signal.SIGKILL)
+            self.start_on_hold(self.primary)
         self.pipeline.order(self.primary, 10)  # the hold may come at any point of their way
         self.promote_cleanly(self.primary, standby, "primary")
         if fails_back:
@@ -125,9 +129,14 @@ class Drill(ClusterTest):
         retry(lambda: self.primary.live().query("SELECT count(*) FROM shop.stock"), [str(len(self.pipeline.places))])
         self.assertEqual(recoveries(self.primary)[-1]["effects"], [])
 
-    def forced_promotion(self, seed, nodes, lagging, fails_back):
+    def forced_promotion(self, seed, nodes, lagging, fails_back, disk_fault=None):
+        """`disk_fault` is called with the first node of the standby when its objects begin to continue."""
         self.prepare(seed, nodes)
-        standby = self.start_cluster(nodes, *self.overrides)
+        standby = self.manage(Cluster(self.overrides))
+        standby.add()
+        if disk_fault:
+            (standby[0].work / "data").symlink_to(self.disk.place)
+        standby.start(nodes - 1)
         run(standby, "mirror", "create", "primary", "--from", self.primary.live().bootstrap, "--sql")
         self.wait_for_copy(self.primary, standby)
         saved = self.save_partitions(standby, [pattern for name in lagging for pattern in LAGGING[name]])
@@ -138,16 +147,18 @@ class Drill(ClusterTest):
         stop_all(self.primary, signal.SIGKILL)
         for path, copy in saved.items():
             shutil.rmtree(path)
-            copy.rename(path)
+            shutil.move(copy, path)
+        if disk_fault:
+            os.sync()
         standby.start()
         run(standby, "mirror", "promote", "primary", "--force")
+        if disk_fault:
+            disk_fault(standby[0])
         verdict = Verdict(self.pipeline, standby)
         verdict.resume_stopped_sinks()
         self.judge(standby, verdict, in_doubt)
         if fails_back:
-            for node in self.primary.members:
-                node.overrides.append("weir.sql.hold=true")
-            self.primary.start()
+            self.start_on_hold(self.primary)
             self.fail_back(standby)
 
     def save_partitions(self, weir, patterns):
@@ -231,17 +242,3 @@ class Drill(ClusterTest):
         retry(lambda: [one["effect"] for one in verdict.effects("balances")], ["keeps_rows"])
         self.assertEqual(len(self.pipeline.balances()), len(balances))
         self.judge(restored, verdict, verdict.old, outputs=("invoices", "warehouse", "lake"))
-
-    def run_seed(self, seed):
-        choose = random.Random(seed)
-        nodes, fails_back = choose.choice((1, 1, 3)), choose.random() < 0.3
-        lagging = [name for name in LAGGING if choose.random() < 0.4]
-        ways = (
-            lambda: self.clean_promotion(seed, nodes, fails_back),
-            lambda: self.forced_promotion(seed, nodes, lagging, fails_back),
-            lambda: self.backup(seed, nodes),
-            lambda: self.forced_promotion(seed, nodes, lagging, fails_back),
-            lambda: self.snapshot(seed),
-            lambda: self.bucket(seed, nodes),
-        )
-        ways[seed % len(ways)]()

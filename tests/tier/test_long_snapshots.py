@@ -6,7 +6,7 @@ import subprocess
 import test_snapshots
 from numbered import NO_ROLL, TOPIC, NumberedTest, append, append_objects
 from restoring import RestoreTest
-from support.waiting import eventually
+from support.waiting import Failure, eventually
 from tiered import LATEST, create_tiered_topic, metric, offset_at, wait_for_finding, wait_until_tiered
 
 
@@ -30,7 +30,9 @@ class Declared(test_snapshots.SnapshotTest, RestoreTest):
         copy.restart()
         self.assert_numbers(copy, [*range(30), 99])
         self.assertEqual(self.contents(), before)
-        copy.command("recovery", "finish")
+        with self.assertRaisesRegex(Failure, "add --discard-tiered"):
+            copy.command("recovery", "finish")
+        copy.command("recovery", "finish", "--discard-tiered")
         wait_until_tiered(copy, TOPIC)
         eventually(lambda: metric(copy, "weir_tier_cluster_writes_total"))
         self.wait_for_objects([0, 10, 20, 30])

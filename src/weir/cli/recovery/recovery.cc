@@ -1,4 +1,7 @@
 // weir recovery, weir recovery status and weir recovery finish.
+#include <algorithm>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "weir/admin/recoveries.h"
@@ -46,6 +49,7 @@ usage: weir recovery finish [options]
 After a restore or a snapshot, sinks do not take over a target that the original has written since. This command allows it.
 A snapshot also starts its SQL objects and its uploads. Make sure first that the original cannot run again.
 
+  --discard-tiered            for a snapshot with tiered topics: delete what the original has uploaded after the snapshot
   {connection options}
   --json                      print one JSON object
 
@@ -55,6 +59,7 @@ example
 
 struct RecoveryArgs {
   ClusterArgs cluster;
+  bool discards_tiered = false;
 };
 
 void print_recovery(const Recovery& recovery, bool is_json) {
@@ -69,11 +74,29 @@ Task<Result<void>> show_recoveries(ClientContext& context, RecoveryArgs args) {
   co_return Result<void>();
 }
 
+// The uploads of a finished snapshot replace the later records in the bucket, which can be their only copy.
+Task<Result<void>> check_no_tiered_topic(ClientContext& context, const Recovery* snapshot) {
+  for (const TopicFork& topic : snapshot->topics) {
+    const auto options = co_await context.admin.describe_configs({client::ResourceType::kTopic, topic.name}, context.patience());
+    if (!options && options.error().code() == ErrorCode::kUnknownTopicOrPartition) continue;
+    WEIR_CO_CHECK(options);
+    const auto tiering = std::ranges::find(*options, "remote.storage.enable", &client::ConfigEntry::name);
+    if (tiering == options->end() || tiering->value != "true") continue;
+    co_return fail(ErrorCode::kPolicyViolation,
+                   fmt::format("topic \"{}\" is tiered, so the bucket may have records from after the snapshot\n"
+                               "to keep them, use weir tier restore instead; to delete them, add --discard-tiered",
+                               topic.name));
+  }
+  co_return Result<void>();
+}
+
 Task<Result<void>> finish_recovery(ClientContext& context, RecoveryArgs args) {
   WEIR_CO_TRY(Recoveries all, co_await client::read_recoveries(context.cluster, context.patience()));
   if (all.empty()) co_return fail(ErrorCode::kResourceNotFound, "this cluster has had no recovery, or has not recorded it yet");
   if (all.back().is_drill)
     co_return fail(ErrorCode::kPolicyViolation, "a drill cannot be finished; restore again without --read-only");
+  if (all.back().is_open && all.back().kind == RecoveryKind::kSnapshot && !args.discards_tiered)
+    WEIR_CO_CHECK(co_await check_no_tiered_topic(context, &all.back()));
   TextMap entries;
   for (Recovery& recovery : all) {
     if (std::exchange(recovery.is_open, false)) entries.merge(recovery_header_entry(recovery));
@@ -83,19 +106,23 @@ Task<Result<void>> finish_recovery(ClientContext& context, RecoveryArgs args) {
   co_return Result<void>();
 }
 
-template <auto kRun>
-std::function<int()> declare_recovery_command(command::OptionList& options) {
+std::function<int()> declare_recovery_status(command::OptionList& options) {
   const auto args = std::make_shared<RecoveryArgs>();
   options.cluster(args->cluster);
-  return [args] { return command::run_client(*args, args->cluster, kRun); };
+  return [args] { return command::run_client(*args, args->cluster, &show_recoveries); };
+}
+
+std::function<int()> declare_recovery_finish(command::OptionList& options) {
+  const auto args = std::make_shared<RecoveryArgs>();
+  options.cluster(args->cluster);
+  options.flag("--discard-tiered", args->discards_tiered);
+  return [args] { return command::run_client(*args, args->cluster, &finish_recovery); };
 }
 
 }  // namespace
 
 extern constinit const command::Command kRecoveryCommand{"recovery", kRecoveryPage, nullptr};
-extern constinit const command::Command kRecoveryStatusCommand{"recovery status", kRecoveryStatusPage,
-                                                               &declare_recovery_command<&show_recoveries>};
-extern constinit const command::Command kRecoveryFinishCommand{"recovery finish", kRecoveryFinishPage,
-                                                               &declare_recovery_command<&finish_recovery>};
+extern constinit const command::Command kRecoveryStatusCommand{"recovery status", kRecoveryStatusPage, &declare_recovery_status};
+extern constinit const command::Command kRecoveryFinishCommand{"recovery finish", kRecoveryFinishPage, &declare_recovery_finish};
 
 }  // namespace weir::cli

@@ -122,7 +122,8 @@ Task<Result<void>> JobReplica::step() {
   if (!job_->is_open()) co_return co_await report_failure();
   if (phase_ == Phase::kFollowing) co_return co_await (may_take_over() ? take_over() : follow());
   if (phase_ == Phase::kRunning) co_return co_await maintain();
-  if (target_.objects_revision < required_revision_) co_return co_await wait_for_change();
+  if (target_.objects_revision < required_revision_ || services_.context.hold() != SqlHold::kNone)
+    co_return co_await wait_for_change(Deadline::at(now() + kReplicaRetryDelay));
   start();
   co_return Result<void>();
 }

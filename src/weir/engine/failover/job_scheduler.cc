@@ -26,6 +26,11 @@ bool is_loss_reported(const StatusTopic& status, const std::string& workload, co
          });
 }
 
+bool lacks_release(const JobReplica* replica) {
+  const RunningJob* const job = replica == nullptr || replica->has_taken_over() ? nullptr : replica->job();
+  return job != nullptr && job->is_open() && !job->job().replica_status().is_released;
+}
+
 // The free memory with which JobSupervisor would resume an object of this member, as far as it is at most `reachable`.
 uint64_t bytes_to_resume(const EngineContext& context, const JobManager& jobs, uint64_t reachable) {
   uint64_t most = 0;
@@ -142,7 +147,9 @@ JobRole JobScheduler::role_in(uint64_t id, const std::set<uint64_t>& suspended) 
   // The leader of the group may have had an older catalog.
   const bool stays_owner = !placement().members.empty() && current != nullptr && current->role() == JobRole::kOwner;
   const bool is_owner = assigned != nullptr ? assigned->owner == services_.member : stays_owner;
-  if (is_owner && !suspended.contains(id) && context_.hold() == SqlHold::kNone) return JobRole::kOwner;
+  // A clean promotion waits for the release of each log, also of one whose owner has crashed.
+  const bool may_own = context_.hold() == SqlHold::kNone || (context_.hold() == SqlHold::kOption && lacks_release(current));
+  if (is_owner && !suspended.contains(id) && may_own) return JobRole::kOwner;
   if (!has_objects(id)) return JobRole::kNone;
   const bool is_standby = assigned != nullptr && std::ranges::count(assigned->standbys, services_.member) > 0;
   if (is_owner || (is_standby && (!evicted_until_.contains(id) || assigned->successor == services_.member)))

@@ -23,7 +23,7 @@ void add_fork_losses(const Recovery& recovery, const std::vector<streams::TopicS
   for (const streams::TopicSink* const sink : sinks) {
     const auto fork = std::ranges::find(recovery.topics, sink->definition().topic, &TopicFork::name);
     if (fork == recovery.topics.end()) continue;
-    std::ranges::move(sink->output_notes().move_to_fork(*fork), std::back_inserter(effects[sink->name()]));
+    std::ranges::move(sink->output_notes().move_to_fork(recovery, *fork), std::back_inserter(effects[sink->name()]));
   }
 }
 

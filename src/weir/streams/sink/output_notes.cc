@@ -88,7 +88,7 @@ RowIssue OutputNotes::accepted_losses() const {
   return issue;
 }
 
-std::vector<RecoveryEffect> OutputNotes::move_to_fork(const TopicFork& fork) {
+std::vector<RecoveryEffect> OutputNotes::move_to_fork(const Recovery& recovery, const TopicFork& fork) {
   std::vector<RecoveryEffect> losses;
   for (const auto& [partition, position] : all_acknowledged(fork.id)) {
     const Offset at = fork.at(partition).offset;
@@ -101,6 +101,11 @@ std::vector<RecoveryEffect> OutputNotes::move_to_fork(const TopicFork& fork) {
   }
   if (!losses.empty()) accept_loss("a promotion has lost its last records; see weir recovery status", fork.id);
   if (notes_.find(kSinkTopicNote)) put(kForeignProducerNote, "1");
+  // The copied group of a transactional sink may name a commit that the copied topic lacks, so the sink gets another one.
+  if (const std::optional<std::string_view> writer = notes_.find(kSinkWriterNote); writer && !recovery.is_clean()) {
+    const Uuid id = uuid_from_bytes(*writer);
+    put(kSinkWriterNote, uuid_bytes({id.high ^ recovery.id.high, id.low ^ recovery.id.low}).append(writer->substr(sizeof id)));
+  }
   return losses;
 }
 

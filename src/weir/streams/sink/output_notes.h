@@ -37,7 +37,7 @@ class OutputNotes {
   RowIssue accepted_losses() const;
 
   // Makes the notes that another cluster has stored valid here, and accepts the loss of records beyond the fork.
-  std::vector<RecoveryEffect> move_to_fork(const TopicFork& fork);
+  std::vector<RecoveryEffect> move_to_fork(const Recovery& recovery, const TopicFork& fork);
   // Whether the batches in flight have a producer ID of that cluster, which may belong to another producer here.
   bool has_foreign_producer() const;
 
