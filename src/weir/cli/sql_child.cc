@@ -13,6 +13,7 @@
 #include "weir/runtime/real/child_launcher.h"
 #include "weir/runtime/real/crash_handler.h"
 #include "weir/runtime/real/heap_limit.h"
+#include "weir/runtime/real/heap_purge.h"
 #include "weir/runtime/real/memory_limits.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/memory_budget.h"
@@ -53,6 +54,7 @@ void limit_allocator_arenas() {
 
 runtime::Task<int> run_sql_process(runtime::Environment& environment, const node::SqlChildOptions* options, uint64_t heap_limit) {
   co_await runtime::call(*options->shards.here, *options->shards.there, [] { runtime::register_thread_for_crash_reports(); });
+  runtime::purge_heap_in_background();
   runtime::HeapLimit heap(environment.executor, heap_limit);
   const Result<void> outcome = co_await node::run_sql_child(environment, *options);
   // A broker that stops at once closes the link before it has sent anything.
