@@ -1,13 +1,16 @@
 // How many bytes all connections together may make the broker hold, of requests and of answers.
 //
 // A budget is soft: who finds room takes all it needs, so that one large request never waits for room that cannot come. It
-// counts; who uses it must ask `is_full` first.
+// counts; who uses it must ask `is_full` first. So that one user cannot stop the others, a user that holds less than an eighth
+// may exceed it by a quarter.
 //
 // Owner    node. Shard    the broker shard.
 // Holds    used() is the sum of all shares
 #pragma once
 
 #include <cstddef>
+#include <map>
+#include <string>
 
 #include "weir/base/assert.h"
 #include "weir/runtime/wait_queue.h"
@@ -34,8 +37,15 @@ class ByteBudget {
     if (was_full && !is_full()) freed_.notify_all();
   }
 
+  struct User {
+    size_t bytes = 0;
+    size_t shares = 0;
+  };
+  using Users = std::map<std::string, User>;
+
   size_t bytes_max_;
   size_t used_ = 0;
+  Users users_;
   runtime::WaitQueue freed_;
 };
 
@@ -45,22 +55,41 @@ class BudgetShare {
   explicit BudgetShare(ByteBudget& budget) : budget_(budget) {}
   BudgetShare(const BudgetShare&) = delete;
   BudgetShare& operator=(const BudgetShare&) = delete;
-  ~BudgetShare() { give_back_all(); }
+  ~BudgetShare() {
+    give_back_all();
+    if (has_user() && --user_->second.shares == 0) budget_.users_.erase(user_);
+  }
+
+  bool has_user() const { return user_ != budget_.users_.end(); }
+  void set_user(const std::string& principal) {
+    WEIR_ASSERT(!has_user());
+    user_ = budget_.users_.try_emplace(principal).first;
+    ++user_->second.shares;
+    user_->second.bytes += bytes_;
+  }
+  bool is_full_for_user() const {
+    if (!budget_.is_full()) return false;
+    const size_t eighth = budget_.bytes_max_ / 8;
+    return !has_user() || user_->second.bytes >= eighth || budget_.used_ - budget_.bytes_max_ >= 2 * eighth;
+  }
 
   size_t bytes() const { return bytes_; }
   void take(size_t bytes) {
     bytes_ += bytes;
+    if (has_user()) user_->second.bytes += bytes;
     budget_.take(bytes);
   }
   void give_back(size_t bytes) {
     WEIR_ASSERT(bytes_ >= bytes, bytes_, bytes);
     bytes_ -= bytes;
+    if (has_user()) user_->second.bytes -= bytes;
     budget_.give_back(bytes);
   }
   void give_back_all() { give_back(bytes_); }
 
  private:
   ByteBudget& budget_;
+  ByteBudget::Users::iterator user_ = budget_.users_.end();
   size_t bytes_ = 0;
 };
 

@@ -29,6 +29,28 @@ TEST(ByteBudget, is_the_sum_of_its_shares) {
   EXPECT_EQ(budget.used(), 0u);
 }
 
+// Property: a user with little in a full budget may take more, up to a bound. Fails if slow uploads of one user stop all others.
+TEST(ByteBudget, is_not_full_for_a_user_that_holds_little) {
+  ByteBudget budget(80);
+  BudgetShare upload(budget);
+  upload.take(85);
+  upload.set_user("User:bob");
+  BudgetShare second(budget);
+  EXPECT_TRUE(second.is_full_for_user());
+  second.set_user("User:bob");
+  EXPECT_TRUE(second.is_full_for_user());
+
+  BudgetShare other(budget);
+  other.set_user("User:alice");
+  EXPECT_FALSE(other.is_full_for_user());
+  other.take(10);
+  EXPECT_TRUE(other.is_full_for_user());
+  other.give_back(10);
+  EXPECT_FALSE(other.is_full_for_user());
+  upload.take(15);
+  EXPECT_TRUE(other.is_full_for_user());
+}
+
 runtime::Task<void> wait_for_room(runtime::Environment env, ByteBudget* budget, int* woken) {
   (void)co_await budget->freed().wait(env.executor);
   ++*woken;

@@ -127,6 +127,7 @@ Task<Result<void>> Connection::read_more() {
   last_active_ = heard_ = services_.environment.executor.now();
   is_shrunk_ = false;
   WEIR_CO_CHECK(name_by_certificate());
+  if (!unanswered_.has_user() && !is_outside()) unanswered_.set_user(session_.principal);
   unanswered_.take(*count);
   co_return check_size(reader_.partial_frame_bytes());
 }
@@ -232,7 +233,7 @@ Task<Result<void>> Connection::take_login_message(const SharedBytes& frame) {
 }
 
 bool Connection::must_wait_for_room() const {
-  return services_.bytes.requests.is_full() && (outbox_.places() > 0 || reader_.partial_frame_bytes() > kSmallFrameBytes);
+  return unanswered_.is_full_for_user() && (outbox_.places() > 0 || reader_.partial_frame_bytes() > kSmallFrameBytes);
 }
 
 // Errors: kUnavailable, when the budget stays used up while this connection holds a part of a large request.
