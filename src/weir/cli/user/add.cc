@@ -61,7 +61,6 @@ examples
 constexpr size_t kCaFileBytesMax = 64 << 10;
 constexpr size_t kGeneratedPasswordBytes = 18;  // 24 characters
 constexpr std::string_view kLibrdkafkaFormat = "librdkafka";
-constexpr std::string_view kMechanism = "SCRAM-SHA-512";
 
 struct UserAddArgs {
   ClusterArgs cluster;
@@ -132,6 +131,14 @@ LoginListener login_listener_in(std::string_view listeners, std::string_view pro
   return listener;
 }
 
+// The strongest password mechanism among `enabled`. The broker offers SCRAM if the option names none.
+std::string java_mechanism(std::string_view enabled) {
+  for (const char* const mechanism : {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"}) {
+    if (enabled.contains(mechanism)) return mechanism;
+  }
+  return "SCRAM-SHA-512";
+}
+
 Task<LoginListener> find_login_listener(ClientContext& context) {
   const std::vector<client::ConfigEntry> options = co_await command::broker_options(context);
   LoginListener listener =
@@ -153,7 +160,7 @@ std::string client_configuration(const UserAddArgs& args, const auth::Secret& pa
                "command on a node with --data-dir\n",
                args.format == kLibrdkafkaFormat ? "ssl.ca.location" : "ssl.truststore.location");
   }
-  auth::Identity identity{.mechanism = std::string(kMechanism), .user = args.name, .password = password};
+  auth::Identity identity{.mechanism = java_mechanism(listener.mechanisms), .user = args.name, .password = password};
   const command::ClientFile file{
       .bootstrap = listener.address, .protocol = listener.protocol, .identity = &identity, .ca_pem = ca_pem};
   if (args.format != kLibrdkafkaFormat) return command::text_of(file);
