@@ -65,7 +65,7 @@ class MirrorEditor {
       return fail(ErrorCode::kPolicyViolation,
                   fmt::format("mirror \"{}\" has been promoted; it can only be deleted", change_.mirror));
     if (change_.kind == kUpdate) return define();
-    if (change_.kind == kSyncAcls) return sync_acls();
+    if (change_.kind == kSyncAcls) return sync_acls(stored->copies_sql);
     if (change_.kind == kSyncTopic && change_.topics.size() == 1) return sync_topic(change_.topics.front());
     if (change_.kind == kDropSqlTopic && change_.topics.size() == 1 && stored->copies_sql)
       return drop_sql_topic(change_.topics.front());
@@ -292,13 +292,17 @@ class MirrorEditor {
     return check_tier_configs(draft_.context().configs(), resource, image().config(resource));
   }
 
-  // An equal ACL that already exists is not marked, so the mirror never removes it.
-  Result<void> sync_acls() {
+  // An equal ACL that already exists is marked only if `adopts` is set. Otherwise the mirror never removes it.
+  Result<void> sync_acls(bool adopts) {
     const std::map<Uuid, Acl> own = acls_of_mirror(image(), change_.mirror_id);
     for (const Uuid id : change_.removed_acls) {
       if (!own.contains(id) || !image().acls.contains(id)) continue;
       draft_.add(protocol::RemoveAccessControlEntryRecord{.id = id});
       set_state(key_of(kMirrorAclPrefix, id), std::nullopt);
+    }
+    for (const auto& [id, acl] : image().acls) {
+      if (adopts && std::ranges::count(change_.added_acls, acl) > 0)
+        set_state(key_of(kMirrorAclPrefix, id), change_.mirror_id.text());
     }
     protocol::CreateAclsRequest request;
     for (const Acl& acl : change_.added_acls) {

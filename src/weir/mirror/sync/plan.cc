@@ -395,7 +395,20 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
 
   const std::map<Uuid, metadata::Acl> own = metadata::acls_of_mirror(image, mirror.id);
   std::set<client::AclBinding> missing = wanted;
-  for (const auto& [id, acl] : image.acls) missing.erase(binding_of(acl));
+  for (const auto& [id, acl] : image.acls) {
+    const client::AclBinding local = binding_of(acl);
+    // A standby with SQL changes places with its source, so an equal ACL must follow the source from now on.
+    if (!mirror.copies_sql || own.contains(id)) {
+      missing.erase(local);
+    } else if (!wanted.contains(local) && acl_exclusion(local, topics, groups).empty()) {
+      plan.findings.warnings.push_back(
+          fmt::format("an ACL of {} on {} exists only on this cluster, and is kept", local.principal, local.resource));
+    }
+  }
+  if (plan.findings.warnings.size() > 1) {
+    const size_t others = plan.findings.warnings.size() - 1;
+    plan.findings.warnings = {fmt::format("{}; so are {} more", plan.findings.warnings.front(), others)};
+  }
   size_t count = 0;
   const auto next = [&]() -> metadata::MirrorChange& {
     if (count++ % kAclsPerChangeMax == 0) plan.changes.push_back(change_of(mirror, metadata::MirrorChange::Kind::kSyncAcls));

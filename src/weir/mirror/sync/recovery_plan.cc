@@ -56,6 +56,7 @@ TextMap entries_to_add(const Recoveries& known, const Recoveries& added) {
   for (const Recovery& one : added) {
     if (std::ranges::count(known, one.id, &Recovery::id) > 0) continue;
     entries.merge(recovery_entries(one));
+    for (const ObjectEffects& object : one.objects) entries.merge(recovery_effects_entry(one.id, object));
     highest = std::max(highest, one.number);
   }
   if (const Recovery* const open = open_recovery(known); open != nullptr && open->number <= highest) {

@@ -185,6 +185,27 @@ TEST_F(MirrorSync, removes_only_copied_acls) {
   EXPECT_TRUE(local.image->acls.contains(Uuid{5, 5}));
 }
 
+// Fails if a permission that is revoked after a failback remains on the standby.
+TEST_F(MirrorSync, adopts_equal_acls_with_sql) {
+  protocol::RegisterBrokerRecord broker;
+  broker.broker_id = BrokerId(1);
+  broker.features.push_back({std::string(metadata::kMirrorFeature), 0, 2});
+  local.apply({broker});
+  mirror.name = "back";
+  mirror.id = {1, 2};
+  mirror.copies_sql = true;
+  ASSERT_EQ(apply(change_of(mirror, kCreate)), ErrorCode::kNone);
+  local.apply({protocol::AccessControlEntryRecord{{5, 5}, 2, "t", 3, "User:a", "*", 3, 3},
+               protocol::AccessControlEntryRecord{{5, 6}, 2, "t", 3, "User:b", "*", 3, 3}});
+  const std::vector<client::AclBinding> source = {{2, "t", 3, "User:a", "*", 3, 3}};
+  EXPECT_EQ(apply(plan_acls(*local.image, mirror, source)).findings.warnings,
+            std::vector<std::string>{"an ACL of User:b on t exists only on this cluster, and is kept"});
+  EXPECT_TRUE(plan_acls(*local.image, mirror, source).changes.empty());
+  apply(plan_acls(*local.image, mirror, {}));
+  ASSERT_EQ(local.image->acls.size(), 1U);
+  EXPECT_TRUE(local.image->acls.contains(Uuid{5, 6}));
+}
+
 // Fails if a user gets a permission without the denial that restricts it on the source.
 TEST_F(MirrorSync, withholds_acls_under_an_address_range) {
   const SyncPlan plan = apply(
