@@ -127,7 +127,7 @@ class Drill(ClusterTest):
             retry(lambda name=name: self.pipeline.output(self.primary, name), counts, what=f"{name} after the failback")
         retry(lambda: self.primary.live().query("SELECT orders FROM total"), [str(total + len(new))])
         retry(lambda: self.primary.live().query("SELECT count(*) FROM shop.stock"), [str(len(self.pipeline.places))])
-        self.assertEqual(recoveries(self.primary)[-1]["effects"], [])
+        self.assertEqual([one["effects"] for one in recoveries(self.primary)], [recoveries(standby)[0]["effects"], []])
 
     def forced_promotion(self, seed, nodes, lagging, fails_back, disk_fault=None):
         """`disk_fault` is called with the first node of the standby when its objects begin to continue."""
@@ -143,7 +143,8 @@ class Drill(ClusterTest):
         in_doubt = self.order(self.primary)
         self.wait_for_copy(self.primary, standby)
         stop_all(standby, signal.SIGTERM)
-        in_doubt |= self.order(self.primary)
+        if self.random.random() < 0.6:  # otherwise the targets are not ahead of the standby's state
+            in_doubt |= self.order(self.primary)
         stop_all(self.primary, signal.SIGKILL)
         for path, copy in saved.items():
             shutil.rmtree(path)

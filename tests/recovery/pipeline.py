@@ -138,6 +138,11 @@ class Verdict:
         repeated, may_repeat = {n for n in self.old if counts[n] > 1}, self.listed(name, "may_repeat")
         self.test.assertLessEqual(repeated, may_repeat, f"{name} has repeated orders that are not listed")
         self.test.assertLessEqual(may_repeat | self.listed(name, "includes_lost"), in_doubt, f"a range of {name} is too wide")
+        if name in CONNECTOR_SINKS:
+            written = {n for n in self.lost if counts[n] > 0}
+            retry(lambda: written - self.listed(name, "includes_lost"), set(), what=f"the lost orders of {name} to be listed")
+        if name == "paid" and recoveries(self.weir)[-1]["kind"] != "promotion":
+            self.test.assertIn("may_repeat", [one["effect"] for one in self.effects(name)])
         missing = {n for n in self.old if counts[n] == 0}
         if name not in TOPIC_SINKS:
             return self.test.assertEqual(missing, set(), f"{name} has lost rows")

@@ -49,7 +49,9 @@ std::string effect_text(const RecoveryEffect& effect) {
           : fmt::format("offsets {} to {} of {}-{}", effect.first, effect.end.value() - 1, effect.topic, effect.partition);
   switch (effect.kind) {
     case kIncludesLost: return fmt::format("includes {}, which are lost", records);
-    case kMayRepeat: return fmt::format("may repeat its output for {}", records);
+    case kMayRepeat:
+      if (effect.topic.empty()) return "may repeat its last messages; the original may also have sent some for lost records";
+      return fmt::format("may repeat its output for {}", records);
     case kLacksOutput: return fmt::format("has lost its output at {}", records);
     case kLacksInput: return fmt::format("lacks the records that {} had", effect.topic);
     case kMayDiffer: return fmt::format("may repeat or retract the last changes of {}", effect.topic);

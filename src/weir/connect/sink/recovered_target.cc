@@ -69,12 +69,15 @@ RecoveredTarget recover_new_sink(const Recoveries& known, const std::vector<Uuid
 }
 
 // An offset among renumbered records is dropped, because the job continues exactly at its own, translated position.
-void follow_own_offsets(const Recoveries& known, CommitOutbox& outbox) {
+// Returns the lost records whose rows the sink has written, or will write.
+Effects follow_own_offsets(const Recoveries& known, CommitOutbox& outbox) {
+  Effects lost = TargetPosition::parse(outbox.offsets()).offsets.follow(known).value_or(SourceOffsets::Followed()).lost;
   outbox.follow_offsets([&](const std::string& text) {
     SourceOffsets offsets = TargetPosition::parse(text).offsets;
     (void)offsets.follow(known);
     return offsets.text();
   });
+  return lost;
 }
 
 // Nullopt if the offsets of the target do not show which rows it has.
@@ -97,8 +100,8 @@ RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>&
   if (!outbox.has_base()) return recover_new_sink(known, topics, sink, target);
   if (!outbox.is_recovered()) return {};
   if (!outbox.is_behind(target)) {
-    follow_own_offsets(known, outbox);
-    return {};
+    Effects lost = follow_own_offsets(known, outbox);
+    return {{}, lost.empty() ? std::nullopt : std::optional(std::move(lost))};
   }
   if (const Recovery* const open = open_recovery(known)) return stopped_while_open(*open);
   if (std::optional<Effects> lost = take_over_exactly(known, topics, outbox, target)) return {{}, std::move(lost)};
@@ -108,9 +111,10 @@ RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>&
         "the target has a newer commit of the original cluster. ALTER SINK ... RESUME continues, and keeps its rows; {}",
         kReplaceTargetAdvice));
   }
-  follow_own_offsets(known, outbox);
+  Effects effects = follow_own_offsets(known, outbox);
+  effects.push_back({.kind = RecoveryEffect::Kind::kKeepsRows});
   outbox.take_over(target, std::nullopt);
-  return {{}, Effects{{.kind = RecoveryEffect::Kind::kKeepsRows}}};
+  return {{}, std::move(effects)};
 }
 
 }  // namespace weir::connect

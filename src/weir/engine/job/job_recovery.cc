@@ -44,10 +44,12 @@ TextMap follow_recoveries(const Recoveries& known, const JobSpec& spec, streams:
     if (!effects) continue;
     if (!recovery.mirror.empty()) add_fork_losses(recovery, sinks, *effects);
     for (const DataflowDefinition& dataflow : spec.dataflows) {
+      if (!effects->contains(dataflow.name)) continue;  // it was created after the recovery
       std::vector<RecoveryEffect>& own = (*effects)[dataflow.name];
       if (!repeats_output(dataflow, recovery)) {
         std::erase_if(own, [](const RecoveryEffect& one) { return one.kind == kMayRepeat; });
       } else if (!recovery.is_clean()) {
+        if (dataflow.is_alert()) own.push_back({kMayRepeat});  // the state may not show that a message was sent
         for (const streams::ViewLayout& view : dataflow.views) {
           if (std::ranges::count(spec.inputs, view.name, &streams::ViewLayout::name) > 0) own.push_back({kMayDiffer, view.name});
         }
