@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/internal_topics.h"
 #include "weir/base/weir_topics.h"
 #include "weir/codec/json_writer.h"
 
@@ -76,7 +77,7 @@ RecoveryRows fork_rows(const Recovery& recovery) {
   RecoveryRows rows;
   RecoveryRows others;
   for (const TopicFork& topic : recovery.topics) {
-    if (recovery.is_clean() || topic.name.starts_with(kWeirTopicPrefix)) continue;
+    if (recovery.is_clean() || is_internal_topic(topic.name) || topic.name.starts_with(kWeirTopicPrefix)) continue;
     if (topic.is_emptied) rows.emplace_back(topic.name, "has lost all records");
     for (size_t index = 0; index < topic.partitions.size() && !topic.is_emptied; ++index) {
       const PartitionFork& fork = topic.partitions[index];

@@ -89,7 +89,8 @@ std::string ObjectStore::pause_reason(const ObjectEntry& source) const {
   const auto denied = unauthorized_.find(source.name);
   return source.pause                    ? source.pause->reason
          : denied != unauthorized_.end() ? denied->second.message()
-                                         : std::string(hold_reason());
+         : hold_ != SqlHold::kNone       ? "paused: " + std::string(hold_reason())
+                                         : "";
 }
 
 void ObjectStore::set_unauthorized(Unauthorized unauthorized) {

@@ -295,7 +295,8 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
         pause(owned.objects[i],
               fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
                           "... to assign a new owner",
-                          caller.principal.text(), current_id ? " (the current user of that name is a different user)" : "",
+                          caller.principal.text(),
+                          current_id ? " (the current user of that name is a different user), or is of another cluster" : "",
                           as_identifier(caller.principal.name)));
       } else if (!may[i] && !owned.required[i].name.empty()) {
         RequiredPrivilege missing = owned.required[i];
