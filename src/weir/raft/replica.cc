@@ -210,7 +210,15 @@ Task<void> Replica::persist_then_perform(Replica* self, Actions actions) {
 }
 
 Task<Result<void>> Replica::write_files(const Actions& actions) {
-  if (actions.save) WEIR_CO_CHECK(co_await store_.save(*actions.save, kraft_version_));
+  // A full disk often causes an election. The replica waits for space, as its log does.
+  constexpr Duration kSpaceCheckInterval = 200ms;
+  while (actions.save) {
+    const Result<void> saved = co_await store_.save(*actions.save, kraft_version_);
+    if (saved) break;
+    if (saved.error().code() != ErrorCode::kNoSpace || closing_) co_return saved;
+    WEIR_CO_CHECK(
+        co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + kSpaceCheckInterval, stop_.token()));
+  }
   if (!actions.install && !actions.truncate) co_return Result<void>();
   ++truncation_count_;
   if (actions.install) {

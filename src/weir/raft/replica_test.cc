@@ -324,6 +324,22 @@ TEST(Replica, a_leader_whose_disk_fails_is_replaced) {
   }
 }
 
+// Property: a voter whose disk is full during an election continues when it has space. Fails if it needs a restart.
+TEST(Replica, a_voter_waits_for_space_to_store_its_vote) {
+  const std::unique_ptr<Cluster> cluster = three_voters(14);
+  Writer writer(*cluster);
+  writer.write(3);
+  const int32_t gone = cluster->leader();
+  uint64_t& capacity = cluster->machine(gone % 3 + 1).disk().options().capacity_bytes;
+  const uint64_t ample = std::exchange(capacity, 0);
+  cluster->crash(gone);
+  cluster->world.run_for(20s);
+  EXPECT_EQ(cluster->leader(), 0);
+  capacity = ample;
+  ASSERT_TRUE(cluster->world.run_until_true([&] { return cluster->leader() != 0; }, 20s));
+  writer.write(3);
+}
+
 // Property: a node configured to join never forms its own quorum, even if it restarts without a bootstrap address before it has
 // found the leader. Fails if one cluster splits into two.
 TEST(Replica, a_joining_node_never_forms_its_own_quorum) {
