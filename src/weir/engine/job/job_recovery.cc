@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "weir/connect/sink/sink_factory.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 namespace {
