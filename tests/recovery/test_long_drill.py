@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import sys
 from pathlib import Path
 
@@ -31,10 +32,7 @@ class LongDrill(drill.Drill):
 
     def fill_disk(self, node):
         ballast = self.disk.fill()
-        retry(
-            lambda: "full" in node.psql("SELECT 1 FROM total").stderr + node.log.rpartition(" is ready in ")[2],
-            what="a full disk",
-        )
+        retry(lambda: re.search("NO_SPACE|rejecting writes", node.log) is not None, what="a full disk")
         os.unlink(ballast)
 
     def run_seed(self, seed):
