@@ -11,7 +11,9 @@
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/quorum_waits.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/node/recovery/declared_snapshot.h"
+#include "weir/node/recovery/snapshot_marker.h"
 #include "weir/node/tier_store.h"
 #include "weir/tier/tier_manager.h"
 
@@ -116,9 +118,13 @@ Task<Result<void>> Broker::open() {
   replication::PartitionManager& partitions = directories_.partitions();
   WEIR_CO_TRY(auto store, co_await open_tier_store(tier_environment_, options.static_config, background_stop_.token()));
   WEIR_CO_CHECK(co_await init_authentication());  // first: stop() expects all of the following members, or none
+  // The marker outlives the record if the node stops right after storing that.
+  const auto is_snapshot_unrecorded = [this, &metadata] {
+    return has_declared_snapshot(context_) && !is_snapshot_recorded(metadata::all_recoveries(*metadata.image()), context_.declared_snapshot);
+  };
   tier_ = std::make_unique<tier::TierManager>(
       tier::TierServices{tier_environment_, metadata, options.static_config, context_.codecs, self, options.server.cluster_id,
-                         background_stop_.token(), [this] { return has_declared_snapshot(context_); }},
+                         background_stop_.token(), is_snapshot_unrecorded},
       partitions, std::move(store));
   fetch_sessions_ =
       std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, context_.environment.random.word());
