@@ -71,6 +71,7 @@ Task<Result<void>> back_up_and_restore(ClientContext* context, BackupStory* stor
   WEIR_CO_CHECK(co_await run_backup(*context, args));
   // What came after the backup is not in it: whoever takes the old topic for a restored one reads it.
   WEIR_CO_CHECK(co_await produce_numbers(&context->cluster, kBackedUpRecords, kBackedUpRecords + 1, patience));
+  WEIR_CO_TRY(const client::TopicPtr old_topic, co_await context->cluster.topic("t", patience));
   story->is_backed_up = true;
   RestoreArgs restoring;
   restoring.dir = args.dir;
@@ -80,8 +81,10 @@ Task<Result<void>> back_up_and_restore(ClientContext* context, BackupStory* stor
     if (restored) break;
     // Nobody else writes there.
     if (restored.error().code() == ErrorCode::kInvalidRequest || ++story->resumed > kResumesMax) co_return restored;
-    restoring.overwrite = false;
-    restoring.resume = true;
+    // As the error says: the restore starts over if the old topic was not deleted.
+    WEIR_CO_TRY(const auto found, co_await context->cluster.refresh({"t"}, patience));
+    restoring.overwrite = !found.empty() && found.front()->id == old_topic->id;
+    restoring.resume = !restoring.overwrite;
     WEIR_CO_CHECK(co_await sleep_until(executor, executor.now() + 2ms));
   }
   co_return co_await read_topic(&context->cluster, story, patience);

@@ -43,7 +43,10 @@ constexpr std::string_view kReadFromTheImage[] = {
     "weir.balance.down.ms",                              // balance/balancer.cc
     "weir.balance.replicas.min",                         // balance/survey.cc
     "weir.balance.throttle.bytes",                       // balance/round.cc
+    "weir.request.max.elements",                         // server/quota/request_elements.cc
     "weir.sql.drain",                                    // node/sql/registered_nodes.cc
+    "weir.sql.hold",                                     // node/sql/registered_nodes.cc
+    "weir.sql.state",                                    // node/sql/registered_nodes.cc
 };
 
 // Dynamic options without effect that concern only performance.
