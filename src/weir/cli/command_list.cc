@@ -31,9 +31,10 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
     kAclAllowCommand, kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand,
     kTxnCommand, kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
     kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand,
-    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRepairCommand, kTierRestoreCommand, kMirrorCommand, kMirrorCreateCommand,
-    kMirrorStatusCommand, kMirrorPromoteCommand, kMirrorPauseCommand, kMirrorResumeCommand, kMirrorVerifyCommand,
-    kMirrorDeleteCommand, kRecoveryCommand, kRecoveryStatusCommand, kRecoveryFinishCommand, kRecoveryBeginCommand;
+    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRepairCommand, kTierRestoreCommand, kMirrorCommand,
+    kMirrorCreateCommand, kMirrorStatusCommand, kMirrorPromoteCommand, kMirrorPauseCommand, kMirrorResumeCommand,
+    kMirrorVerifyCommand, kMirrorDeleteCommand, kRecoveryCommand, kRecoveryStatusCommand, kRecoveryFinishCommand,
+    kRecoveryBeginCommand;
 
 namespace {
 

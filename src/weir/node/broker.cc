@@ -7,11 +7,11 @@
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/controller/partition_change.h"
 #include "weir/metadata/controller/tokens.h"
+#include "weir/metadata/recoveries.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/quorum_waits.h"
-#include "weir/metadata/recoveries.h"
 #include "weir/node/recovery/declared_snapshot.h"
 #include "weir/node/recovery/snapshot_marker.h"
 #include "weir/node/tier_store.h"
@@ -120,7 +120,8 @@ Task<Result<void>> Broker::open() {
   WEIR_CO_CHECK(co_await init_authentication());  // first: stop() expects all of the following members, or none
   // The marker outlives the record if the node stops right after storing that.
   const auto is_snapshot_unrecorded = [this, &metadata] {
-    return has_declared_snapshot(context_) && !is_snapshot_recorded(metadata::all_recoveries(*metadata.image()), context_.declared_snapshot);
+    return has_declared_snapshot(context_) &&
+           !is_snapshot_recorded(metadata::all_recoveries(*metadata.image()), context_.declared_snapshot);
   };
   tier_ = std::make_unique<tier::TierManager>(
       tier::TierServices{tier_environment_, metadata, options.static_config, context_.codecs, self, options.server.cluster_id,
