@@ -1,5 +1,7 @@
 #include "weir/metadata/recoveries.h"
 
+#include <algorithm>
+
 #include <fmt/core.h>
 
 #include "weir/metadata/mirrors.h"
@@ -13,6 +15,15 @@ TextMap find_recovery_entries(const MetadataImage& image) {
        ++at)
     found.emplace(at->key, at->value);
   return found;
+}
+
+std::string find_sql_mirror(const MetadataImage& image) {
+  const auto is_read_only = [](const auto& topic) { return topic.second.is_read_only(); };
+  for (const MirrorDefinition& mirror : all_mirrors(image)) {
+    if (mirror.copies_sql && (!mirror.is_promoted || std::ranges::any_of(topics_of_mirror(image, mirror.id), is_read_only)))
+      return mirror.name;
+  }
+  return "";
 }
 
 Result<void> check_recovery_support(const MetadataImage& image, const std::vector<BrokerId>& voters) {

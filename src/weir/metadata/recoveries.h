@@ -1,6 +1,7 @@
 // Reads the records of recoveries (protocol/weir/recovery_state.h) from an image.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "weir/base/error.h"
@@ -15,6 +16,9 @@ inline constexpr int16_t kRecoveryLevel = 2;
 // For parse_recoveries().
 TextMap find_recovery_entries(const MetadataImage& image);
 inline Recoveries all_recoveries(const MetadataImage& image) { return parse_recoveries(find_recovery_entries(image)); }
+
+// The name of the mirror that makes this cluster a standby with SQL, until its last topic is writable; otherwise empty.
+std::string find_sql_mirror(const MetadataImage& image);
 
 // Errors: kUnsupportedFeature, naming a node that is below kRecoveryLevel.
 Result<void> check_recovery_support(const MetadataImage& image, const std::vector<BrokerId>& voters);

@@ -9,7 +9,7 @@
 #include "weir/chain/record_reader.h"
 #include "weir/chain/topic_log.h"
 #include "weir/client/recoveries.h"
-#include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 
 namespace weir::mirror {
 namespace {
@@ -65,12 +65,8 @@ Task<Result<void>> check_source_sql(client::Cluster& source, runtime::StopToken 
 Result<void> check_local_sql(const metadata::MetadataImage& image, const std::vector<SourceTopic>& source,
                              const std::vector<MirrorTopic>& attached, bool has_no_objects) {
   const auto refuse = [](std::string message) { return fail(ErrorCode::kPolicyViolation, std::move(message)); };
-  for (const MirrorDefinition& other : metadata::all_mirrors(image)) {
-    const auto is_read_only = [](const auto& topic) { return topic.second.is_read_only(); };
-    if (other.copies_sql &&
-        (!other.is_promoted || std::ranges::any_of(metadata::topics_of_mirror(image, other.id), is_read_only)))
-      return refuse(fmt::format("mirror \"{}\" already copies SQL objects, and a cluster has only one catalog", other.name));
-  }
+  if (const std::string other = metadata::find_sql_mirror(image); !other.empty())
+    return refuse(fmt::format("mirror \"{}\" already copies SQL objects, and a cluster has only one catalog", other));
   if (std::ranges::count(attached, kSqlCatalogTopic, &MirrorTopic::name) > 0) return {};
   const metadata::Topic* const local = image.topic(kSqlCatalogTopic);
   if (local != nullptr && std::ranges::any_of(source, [&](const SourceTopic& one) { return one.topic->id == local->id; }))

@@ -17,12 +17,7 @@ namespace {
 
 // A standby stays held until its last topic is writable, and so until the records of its promotion exist.
 engine::SqlHold sql_hold_of(const metadata::ConfigContext& config, const TextMap& recovery_entries) {
-  for (const MirrorDefinition& mirror : metadata::all_mirrors(config.image)) {
-    const auto is_read_only = [](const auto& topic) { return topic.second.is_read_only(); };
-    if (mirror.copies_sql &&
-        (!mirror.is_promoted || std::ranges::any_of(metadata::topics_of_mirror(config.image, mirror.id), is_read_only)))
-      return engine::SqlHold::kStandby;
-  }
+  if (!metadata::find_sql_mirror(config.image).empty()) return engine::SqlHold::kStandby;
   const Recoveries recoveries = parse_recoveries(recovery_entries);
   const Recovery* const open = open_recovery(recoveries);
   if (open != nullptr && open->kind == RecoveryKind::kSnapshot) return engine::SqlHold::kSnapshot;
