@@ -7,13 +7,11 @@
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/controller/partition_change.h"
 #include "weir/metadata/controller/tokens.h"
-#include "weir/metadata/recoveries.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/quorum_waits.h"
 #include "weir/node/recovery/declared_snapshot.h"
-#include "weir/node/recovery/snapshot_marker.h"
 #include "weir/node/tier_store.h"
 #include "weir/tier/tier_manager.h"
 
@@ -118,11 +116,7 @@ Task<Result<void>> Broker::open() {
   replication::PartitionManager& partitions = directories_.partitions();
   WEIR_CO_TRY(auto store, co_await open_tier_store(tier_environment_, options.static_config, background_stop_.token()));
   WEIR_CO_CHECK(co_await init_authentication());  // first: stop() expects all of the following members, or none
-  // The marker outlives the record if the node stops right after storing that.
-  const auto is_snapshot_unrecorded = [this, &metadata] {
-    return has_declared_snapshot(context_) &&
-           !is_snapshot_recorded(metadata::all_recoveries(*metadata.image()), context_.declared_snapshot);
-  };
+  const auto is_snapshot_unrecorded = [this, &metadata] { return has_unrecorded_snapshot(context_, *metadata.image()); };
   tier_ = std::make_unique<tier::TierManager>(
       tier::TierServices{tier_environment_, metadata, options.static_config, context_.codecs, self, options.server.cluster_id,
                          background_stop_.token(), is_snapshot_unrecorded},
@@ -274,7 +268,7 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
   }
   const metadata::MetadataImage& image = *controller_.metadata().image();
   // A snapshot needs new epochs. With eligible leader replicas, every restart begins them.
-  const bool needs_epochs = has_declared_snapshot(context_) && !metadata::is_elr_enabled(image);
+  const bool needs_epochs = has_unrecorded_snapshot(context_, image) && !metadata::is_elr_enabled(image);
   const bool is_whole = !needs_epochs && !directories_.partitions().may_lack_records(image);
   auto request = node::registration(context_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
   if (!is_whole || request.previous_broker_epoch < 0) directories_.incarnation().add_intact_topics(image, request);

@@ -182,7 +182,9 @@ class SnapshotRecorder final : public Component {
 
 }  // namespace
 
-bool has_declared_snapshot(const NodeContext& context) { return context.declared_snapshot != 0; }
+bool has_unrecorded_snapshot(const NodeContext& context, const metadata::MetadataImage& image) {
+  return context.declared_snapshot != 0 && !is_snapshot_recorded(metadata::all_recoveries(image), context.declared_snapshot);
+}
 
 std::unique_ptr<Component> make_snapshot_recorder(NodeContext& context, const Broker& broker) {
   return std::make_unique<SnapshotRecorder>(context, broker);

@@ -10,6 +10,7 @@
 
 #include <memory>
 
+#include "weir/metadata/image.h"
 #include "weir/node/component.h"
 #include "weir/node/node_context.h"
 
@@ -17,8 +18,8 @@ namespace weir::node {
 
 class Broker;
 
-// True from before any component is opened until the record of the recovery is in the node's metadata image.
-bool has_declared_snapshot(const NodeContext& context);
+// Whether the node has a marker whose recovery is not in `image`. A marker outlives that if the node stops before removing it.
+bool has_unrecorded_snapshot(const NodeContext& context, const metadata::MetadataImage& image);
 
 // Add it after the broker.
 std::unique_ptr<Component> make_snapshot_recorder(NodeContext& context, const Broker& broker);
