@@ -50,6 +50,15 @@ Recovery plan_promotion(const metadata::MetadataImage& image, const MirrorDefini
   return recovery;
 }
 
+Recovery copied_recovery(const Recovery& original, const MirrorDefinition& mirror) {
+  Recovery copy = inherited(original);
+  if (mirror.copies_sql) copy.objects = original.objects;
+  // A sink that is still stopped reports that again.
+  for (ObjectEffects& object : copy.objects)
+    std::erase_if(object.effects, [](const RecoveryEffect& effect) { return effect.kind == RecoveryEffect::Kind::kStopped; });
+  return copy;
+}
+
 TextMap entries_to_add(const Recoveries& known, const Recoveries& added) {
   TextMap entries;
   int64_t highest = 0;

@@ -16,6 +16,9 @@ Recovery plan_promotion(const metadata::MetadataImage& image, const MirrorDefini
                         const std::vector<admin::MirrorTopicStatus>& topics, const std::map<std::string, MirrorPhase>& due,
                         const SourceEnds& ends);
 
+// A recovery of the source as this cluster stores it. The effects are kept if the mirror copies the objects.
+Recovery copied_recovery(const Recovery& original, const MirrorDefinition& mirror);
+
 // The configuration entries of those in `added` that are not known. An open recovery remains the newest, and so stays open.
 TextMap entries_to_add(const Recoveries& known, const Recoveries& added);
 

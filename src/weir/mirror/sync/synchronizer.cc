@@ -203,14 +203,7 @@ Task<Result<void>> Synchronizer::sync_recoveries(const MirrorDefinition& mirror,
     co_return Result<void>();
   }
   if (!read) co_return fail(read.error().code(), "cannot read the recoveries of the source: " + failure_text(read.error()));
-  for (Recovery& one : *read) {
-    // What the objects have lost or repeated still holds for their copies. A stopped sink reports that again by itself.
-    std::vector<ObjectEffects> objects = mirror.copies_sql ? one.objects : std::vector<ObjectEffects>();
-    for (ObjectEffects& object : objects)
-      std::erase_if(object.effects, [](const RecoveryEffect& effect) { return effect.kind == RecoveryEffect::Kind::kStopped; });
-    one = inherited(std::move(one));
-    one.objects = std::move(objects);
-  }
+  for (Recovery& one : *read) one = copied_recovery(one, mirror);
   TextMap entries = entries_to_add(metadata::all_recoveries(*image()), *read);
   if (entries.empty()) co_return Result<void>();
   client::Cluster& local = destination_.cluster;
