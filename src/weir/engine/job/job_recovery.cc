@@ -9,7 +9,7 @@
 namespace weir::engine {
 namespace {
 
-// Whether somebody would get the output of a record twice if the dataflow processed it again.
+// Whether the target would get the output of a record twice if the dataflow processed it again.
 bool repeats_output(const DataflowDefinition& dataflow, const Recovery& recovery) {
   if (dataflow.is_view()) return false;
   if (dataflow.is_alert()) return !std::get<alert::Definition>(dataflow.definition).notifications.empty();

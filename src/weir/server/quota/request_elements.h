@@ -8,7 +8,7 @@ namespace weir::server {
 
 class HandlerContext;
 
-// The lowest value of weir.request.max.elements. Any shard may decode a request of this size, whoever has sent it.
+// The lowest value of weir.request.max.elements. Any shard may decode a request of this size from any user.
 inline constexpr size_t kElementsAlwaysAllowed = 10'000;
 
 // For a request without records, of a user with a limit. Errors: kInvalidRequest if it is larger than its elements can justify.
