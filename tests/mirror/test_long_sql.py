@@ -84,6 +84,20 @@ class LongSqlTest(MirrorTest):
         wait(lambda: b.server.rows("total"), ["[15]"])
         wait(lambda: recoveries(b), recoveries(a))
 
+    def test_a_revoked_permission_does_not_return(self):
+        a, b = self.start_primary(node_class=AuthenticatingNode), self.start_weir(node_class=AuthenticatingNode)
+        for user in ("kept", "revoked"):
+            a.server.command("acl", "allow", user, "read", "topic", "events")
+        forth = self.create_mirror(a, b, "--sql", "--acls")
+        wait(lambda: b.server.command("acl", "list"), a.server.command("acl", "list"))
+        self.assertEqual(forth.status()["warnings"], [])  # the source has no groups, and hides none
+        wait(lambda: b.server.query("SELECT * FROM total"), ["1"])
+        forth.promote("--force")
+        set_hold(a, "true")
+        b.server.command("acl", "remove", "revoked", "read", "topic", "events")
+        self.create_mirror(b, a, "--sql", "--acls", "--truncate", "--backup-dir", a.server.work / "saved", name="back")
+        wait(lambda: [user in a.server.command("acl", "list") for user in ("kept", "revoked")], [True, False])
+
     def test_a_lagging_copy_keeps_its_cycle(self):
         """Fails if the log of a job is trimmed or emptied before the records that replace it are copied."""
         a, b = self.start_primary(), self.start_weir()

@@ -8,12 +8,17 @@ import signal
 import subprocess
 from pathlib import Path
 
-from pipeline import CONNECTOR_SINKS, TOPIC_SINKS, Pipeline, Verdict, recoveries, run
+from pipeline import CONNECTOR_SINKS, TOPIC_SINKS, Pipeline, Verdict, first_open_job, recoveries, run
 from support.cluster import Cluster, ClusterTest, retry
 from support.node import temporary_directory
 
 OUTPUTS = (*TOPIC_SINKS, "warehouse", "lake", "paid")
-SMALL = ("offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1", "weir.sql.state=topics")
+SMALL = (
+    "offsets.topic.num.partitions=1",
+    "transaction.state.log.num.partitions=1",
+    "share.coordinator.state.topic.num.partitions=1",
+    "weir.sql.state=topics",
+)
 # The partition directories that can be behind the others on a standby.
 LAGGING = {"records": ["orders-*"], "outputs": ["invoices-*", "receipts-*"], "state": ["__weir_sql_job*"]}
 RESUMES = [*(f"ALTER SINK {name} RESUME" for name in CONNECTOR_SINKS), "ALTER SOURCE shop RESUME"]
@@ -26,13 +31,23 @@ def stop_all(weir, how):
         node.kill() if how == signal.SIGKILL else node.stop(how)
 
 
+def put_back(saved):
+    for path, copy in saved.items():
+        shutil.rmtree(path)
+        shutil.move(copy, path)
+
+
 class Drill(ClusterTest):
+    has_clients = False  # schemas and a share group, whose members need seconds to join
+
     def prepare(self, seed, nodes, *overrides, topic_options=()):
         self.random, self.nodes = random.Random(seed), nodes
         self.pipeline = Pipeline(self)
         self.overrides = (*SMALL, *overrides)
         self.primary = self.start_cluster(nodes, *self.overrides)
         self.pipeline.deploy(self.primary, *topic_options)
+        if self.has_clients:
+            self.pipeline.use_as_client(self.primary, *topic_options)
         self.order(self.primary)
         for _ in range(self.random.choice((0, 0, 1, 2))):  # each raises the leader epochs
             self.primary[0].restart(signal.SIGTERM)
@@ -50,6 +65,9 @@ class Drill(ClusterTest):
             verdict.check_output(name, new, in_doubt)
         verdict.check_views(new)
         verdict.check_source()
+        if self.has_clients:
+            verdict.check_clients()
+        return new
 
     def wait_for_copy(self, source, target):
         """The jobs of the source release their logs, so that these have an end."""
@@ -139,16 +157,17 @@ class Drill(ClusterTest):
         standby.start(nodes - 1)
         run(standby, "mirror", "create", "primary", "--from", self.primary.live().bootstrap, "--sql")
         self.wait_for_copy(self.primary, standby)
+        if self.has_clients:
+            retry(lambda: first_open_job(standby), ["2"])
         saved = self.save_partitions(standby, [pattern for name in lagging for pattern in LAGGING[name]])
         in_doubt = self.order(self.primary)
+        self.primary.live().query("REFRESH MATERIALIZED VIEW seen", "ALTER MATERIALIZED VIEW seen PAUSE")
         self.wait_for_copy(self.primary, standby)
         stop_all(standby, signal.SIGTERM)
         if self.random.random() < 0.6:  # otherwise the targets are not ahead of the standby's state
             in_doubt |= self.order(self.primary)
         stop_all(self.primary, signal.SIGKILL)
-        for path, copy in saved.items():
-            shutil.rmtree(path)
-            shutil.move(copy, path)
+        put_back(saved)
         if disk_fault:
             os.sync()
         standby.start()
@@ -157,7 +176,11 @@ class Drill(ClusterTest):
             disk_fault(standby[0])
         verdict = Verdict(self.pipeline, standby)
         verdict.resume_stopped_sinks()
-        self.judge(standby, verdict, in_doubt)
+        new = self.judge(standby, verdict, in_doubt)
+        # This view gets another job before it has followed the promotion.
+        retry(lambda: standby.live().query("ALTER MATERIALIZED VIEW IF EXISTS seen RENAME TO edited"), [])
+        standby.live().query("ALTER MATERIALIZED VIEW edited RESUME")
+        retry(lambda: new - set(map(int, standby.live().query("SELECT n FROM edited"))), set(), what="the edited view")
         if fails_back:
             self.start_on_hold(self.primary)
             self.fail_back(standby)

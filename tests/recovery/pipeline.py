@@ -1,6 +1,8 @@
 """A pipeline with every kind of SQL object, its outside targets, and a judge that reads only those and `weir recovery status`."""
 
 import collections
+import contextlib
+import http.client
 import json
 import re
 from pathlib import Path
@@ -28,6 +30,21 @@ def recoveries(weir):
     return [json.loads(line) for line in run(weir, "recovery", "status", "--json").splitlines()]
 
 
+def register_schema(weir, kind):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", weir.live().port + 2)) as connection:
+        body = json.dumps({"schema": json.dumps(kind)})
+        connection.request("POST", f"/registry/subjects/{kind}/versions", body, {"Content-Type": "application/json"})
+        return json.load(connection.getresponse()).get("id")
+
+
+def take_jobs(weir, count):
+    return run(weir, "consume", "jobs", "--share-group", "workers", "--max", count).split()
+
+
+def first_open_job(weir):
+    return weir.live().query("SELECT committed_offset FROM weir.consumer_lag WHERE group_id = 'workers'")
+
+
 class Pipeline:
     """Order number n has one record. `places` has its partition and offset in the cluster that it was written to."""
 
@@ -37,6 +54,7 @@ class Pipeline:
         self.receiver = test.enterContext(Receiver())
         self.lake = Path(test.enterContext(temporary_directory())).resolve()
         self.places = []
+        self.schema_id = None
         self.ends = [0] * PARTITIONS
         self.postgres.query("CREATE TABLE stock (n int PRIMARY KEY)")
 
@@ -49,6 +67,7 @@ class Pipeline:
             CREATE TABLE customers (id int PRIMARY KEY);
             CREATE MATERIALIZED VIEW counts AS SELECT n % {CUSTOMERS} AS id, count(*) AS orders FROM orders GROUP BY 1""",
             "CREATE MATERIALIZED VIEW total AS SELECT sum(orders) AS orders FROM counts",
+            "CREATE MATERIALIZED VIEW seen AS SELECT n FROM orders",
             "CREATE SINK invoices AS SELECT n FROM orders",
             "CREATE SINK receipts AS SELECT n FROM orders WITH (transactional = true)",
             f"CREATE SINK warehouse AS SELECT n FROM orders WITH ({target}, table = 'orders')",
@@ -60,6 +79,16 @@ class Pipeline:
             f"INSERT INTO customers SELECT * FROM generate_series(1, {CUSTOMERS})",
         ):
             weir.live().query(statements)
+
+    def use_as_client(self, weir, *topic_options):
+        """Registers a schema, and lets a share group acknowledge two of three jobs."""
+        self.schema_id = retry(lambda: register_schema(weir, "string"))
+        run(weir, "topic", "create", "jobs", "--partitions", 1, *topic_options)
+        run(weir, "config", "set", "group", "workers", "share.auto.offset.reset=earliest")
+        weir.live().produce("jobs", [{"value": 0}, {"value": 1}])
+        self.test.assertEqual(take_jobs(weir, 2), ["0", "1"])
+        weir.live().produce("jobs", [{"value": 2}])
+        retry(lambda: first_open_job(weir), ["2"])
 
     def order(self, weir, count):
         """Produces the next orders, adds them to the captured table, and returns their numbers."""
@@ -153,6 +182,12 @@ class Verdict:
         expected = len(self.old - self.lost) + len(new) + len(self.listed("counts", "includes_lost"))
         retry(lambda: self.weir.live().query("SELECT orders FROM total"), [str(expected)], what="the view of a view")
         retry(self.pipeline.balances, self.weir.live().query("SELECT * FROM counts ORDER BY id"), what="the keyed sink")
+
+    def check_clients(self):
+        schema_id = self.pipeline.schema_id
+        retry(lambda: self.weir.live().request(f"/registry/schemas/ids/{schema_id}")["schema"], '"string"')
+        self.test.assertGreater(retry(lambda: register_schema(self.weir, "long")), schema_id)
+        self.test.assertEqual(take_jobs(self.weir, 1), ["2"])
 
     def check_source(self):
         count = [str(len(self.pipeline.places))]

@@ -17,6 +17,8 @@ isolate_mounts()
 
 
 class LongDrill(drill.Drill):
+    has_clients = True
+
     def mount_disk(self):
         try:
             self.disk = Disk(self.enterContext(temporary_directory()), 256)

@@ -38,6 +38,7 @@ std::string_view effect_name(RecoveryEffect::Kind kind) {
     case kStopped: return "stopped";
     case kKeepsRows: return "keeps_rows";
     case kReadsAgain: return "reads_again";
+    case kMaySkip: return "may_skip";
   }
   return "unknown";
 }
@@ -59,6 +60,7 @@ std::string effect_text(const RecoveryEffect& effect) {
     case kStopped: return "stopped, because its target has other rows; SHOW CONNECTORS has the remedy";
     case kKeepsRows: return "continues, and its target keeps the rows that the original has written";
     case kReadsAgain: return "reads its tables again";
+    case kMaySkip: return "may skip or repeat the last lines that the original has read";
   }
   return "is affected";
 }

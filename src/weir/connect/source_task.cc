@@ -53,6 +53,13 @@ Error lost_topic_error(std::string_view topic) {
   return {ErrorCode::kUnavailable, fmt::format("topic \"{}\" was deleted, so its table is read again", topic)};
 }
 
+// The ID of the newest recovery if it is a forced promotion that has brought the source's position; otherwise zero.
+Uuid forced_promotion_of(const Recoveries& known, const SourceSpec& source) {
+  if (known.empty() || known.back().kind != RecoveryKind::kForcedPromotion) return {};
+  return std::ranges::count(known.back().topics, checkpoint_topic_of(source.name), &TopicFork::name) > 0 ? known.back().id
+                                                                                                         : Uuid();
+}
+
 // It differs after a recovery was added or finished.
 std::pair<size_t, bool> recovery_stage(const Recoveries& recoveries) {
   return {recoveries.size(), open_recovery(recoveries) != nullptr};
@@ -108,7 +115,9 @@ Task<Result<void>> SourceTask::attempt() {
     checkpoint_.is_past_cut = checkpoint_.is_past_cut || !start.lost_tables.empty();
     ended = co_await (*connector)->open(std::move(start), within(kSourceRequestTimeMax));
     checkpoint_.topics = std::move(*topics);
-    if (ended) ended = co_await store_reread((*connector)->rereads_after());
+    if (ended) ended = co_await store_effect((*connector)->rereads_after(), RecoveryEffect::Kind::kReadsAgain);
+    if (ended && !has_tables())
+      ended = co_await store_effect(forced_promotion_of(context_.recoveries(), spec_), RecoveryEffect::Kind::kMaySkip);
     if (ended) ended = co_await copy(connector->get());
     co_await (*connector)->close();
   } else {
@@ -126,10 +135,10 @@ Result<std::unique_ptr<SourceConnector>> SourceTask::make_connector() {
   return make_source_connector(context_, {spec_.name, cluster_.cluster_id()}, spec_.options);
 }
 
-Task<Result<void>> SourceTask::store_reread(Uuid recovery) {
+Task<Result<void>> SourceTask::store_effect(Uuid recovery, RecoveryEffect::Kind kind) {
   if (recovery.is_zero()) co_return Result<void>();
   ObjectEffects effects{.object = spec_.name, .object_kind = "source", .is_of_connector = true};
-  effects.effects.push_back({.kind = RecoveryEffect::Kind::kReadsAgain});
+  effects.effects.push_back({.kind = kind});
   const Result<void> stored = co_await client::store_recovery_entries(
       cluster_, recovery_effects_entry(recovery, std::move(effects)), within(kSourceRequestTimeMax));
   if (!stored) co_return fail(source_write_error(stored.error()));

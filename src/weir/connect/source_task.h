@@ -67,7 +67,7 @@ class SourceTask final : private CommittedRecords, private SourceFence {
   Task<Result<void>> copy(SourceConnector* connector);
   Result<std::unique_ptr<SourceConnector>> make_connector();
   // Adds the source to the effects of `recovery`, unless that is zero.
-  Task<Result<void>> store_reread(Uuid recovery);
+  Task<Result<void>> store_effect(Uuid recovery, RecoveryEffect::Kind kind);
   // Resolves once this task may take the transactional ID.
   Task<Result<void>> wait_for_turn();
   // Takes the transactional ID, reads the checkpoint and commits it under this task's name. Returns the IDs of the topics.

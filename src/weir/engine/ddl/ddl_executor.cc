@@ -330,7 +330,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await plan_resumes({context_, *deployment_, privileges_, caller}, &text.prepared, &*plan, &text.results));
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warnings, old_keys_warning(text.prepared[i], *plan, *deployment_));
-  co_await warn_of_recovered_outputs(&context_, &store_.objects(), &*plan, &text.results.back().warnings);
+  WEIR_CO_CHECK(co_await check_recovered_outputs(&context_, &store_.objects(), &*plan, options.accepts || options.dry_run,
+                                                 &text.results.back().warnings));
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};

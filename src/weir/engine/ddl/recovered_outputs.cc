@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/engine/view_warnings.h"
 
 namespace weir::engine {
@@ -25,8 +26,9 @@ const Recovery* recovery_with_records(const Recoveries& known, Uuid topic) {
 
 }  // namespace
 
-Task<void> warn_of_recovered_outputs(EngineContext* context, const Objects* before, const ChangePlan* plan, Warnings* warnings) {
-  if (context->connectors.recoveries().empty()) co_return;
+Task<Result<void>> check_recovered_outputs(EngineContext* context, const Objects* before, const ChangePlan* plan,
+                                           bool is_accepted, Warnings* warnings) {
+  if (context->connectors.recoveries().empty()) co_return Result<void>();
   for (const ObjectChange& change : plan->changes) {
     const DataflowDefinition* const dataflow = plan->next.dataflow(change.name);
     if (change.kind != sql::ObjectKind::kSink || dataflow == nullptr || dataflow->connector() != nullptr) continue;
@@ -34,15 +36,23 @@ Task<void> warn_of_recovered_outputs(EngineContext* context, const Objects* befo
     if (before->entry(change.name) != nullptr ||
         (dataflow->views.empty() && std::ranges::all_of(dataflow->sources, starts_at_end)))
       continue;
-    const std::string& name = std::get<streams::SinkDefinition>(dataflow->definition).topic;
+    const auto& sink = std::get<streams::SinkDefinition>(dataflow->definition);
+    const std::string& name = sink.topic;
     const Result<client::TopicPtr> topic = co_await context->cluster.topic(name, context->patience(kRecoveredTopicTimeMax));
     const Recovery* const recovery = topic ? recovery_with_records(context->connectors.recoveries(), (*topic)->id) : nullptr;
     if (recovery == nullptr) continue;
-    append_warning(*warnings, warning_line(fmt::format(
-                                  "sink \"{}\" writes all of its rows, so it repeats those that topic \"{}\" had before the "
-                                  "{}. To write only new rows, drop it, and let it read a source with start = 'latest'",
-                                  change.name, name, name_of(recovery->kind))));
+    const std::string repeats =
+        fmt::format("sink \"{}\" would write all of its rows, and so repeat those that topic \"{}\" had before the {}",
+                    change.name, name, name_of(recovery->kind));
+    if (!sink.key && !is_accepted) {
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     repeats +
+                         ". Let it read a source with start = 'latest', choose another topic, or accept the repetition with "
+                         "weir sql load --yes");
+    }
+    append_warning(*warnings, warning_line(repeats));
   }
+  co_return Result<void>();
 }
 
 }  // namespace weir::engine

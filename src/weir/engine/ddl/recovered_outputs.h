@@ -6,7 +6,8 @@
 
 namespace weir::engine {
 
-// Adds a warning for each sink that `plan` creates and that would write those rows again.
-Task<void> warn_of_recovered_outputs(EngineContext* context, const Objects* before, const ChangePlan* plan, Warnings* warnings);
+// Rejects a sink without a key that `plan` creates and that would write those rows again. With `is_accepted`, only warns.
+Task<Result<void>> check_recovered_outputs(EngineContext* context, const Objects* before, const ChangePlan* plan,
+                                           bool is_accepted, Warnings* warnings);
 
 }  // namespace weir::engine

@@ -52,7 +52,7 @@ std::vector<ContinuedDataflow> combined_edits(std::vector<ContinuedDataflow> fir
   return first;
 }
 
-Result<void> add_job_record(uint64_t id, JobSeed seed, CatalogState& catalog) {
+Result<void> add_job_record(uint64_t id, JobSeed seed, const Recoveries* recoveries, CatalogState& catalog) {
   JobRecord& record = catalog.jobs[id];
   for (const uint64_t from : seed.origins()) {
     const JobRecord& origin = catalog.jobs[from];
@@ -63,6 +63,10 @@ Result<void> add_job_record(uint64_t id, JobSeed seed, CatalogState& catalog) {
     record.uses_relay = record.uses_relay || origin.uses_relay;
     if (from != seed.origin) continue;
     record.preferred_member = origin.preferred_member;
+    // The origin may not have followed the promotion yet, for example because it is paused.
+    const Recovery* const promotion = recoveries == nullptr ? nullptr : first_promotion_of(*recoveries, origin.topic_id);
+    record.forked_by =
+        origin.forked_by != 0 || promotion == nullptr ? origin.forked_by : static_cast<uint64_t>(promotion->number);
     if (!origin.unconverted) continue;
     if (!seed.renames.names.empty()) {
       return fail(SqlState::kObjectNotInPrerequisiteState,
@@ -141,7 +145,7 @@ Result<void> apply_change(const CatalogChange& change, CatalogState& catalog) {
         seed = {.origin = origins.at(id).job, .continued = origins.at(id).continued};
       else
         seed.predecessors = predecessors_of_job(change, id);
-      WEIR_CHECK(add_job_record(id, std::move(seed), catalog));
+      WEIR_CHECK(add_job_record(id, std::move(seed), change.recoveries, catalog));
     }
     if (old == before.end() || old->second != text) catalog.jobs[id].revision = revision;
   }

@@ -12,6 +12,7 @@
 #include "weir/engine/job/job_layout.h"
 #include "weir/engine/job_summary.h"
 #include "weir/placement/placement.h"
+#include "weir/protocol/weir/recovery_state.h"
 
 namespace weir::engine {
 
@@ -23,6 +24,7 @@ struct CatalogChange {
   const Names& new_dataflows;
   const RenamePlan* renames;  // may be null
   const std::string& member;  // the one that makes the change
+  const Recoveries* recoveries = nullptr;
 };
 
 // Errors: 55000 if a new job needs the state of a job that does not have its own first state yet.

@@ -103,6 +103,7 @@ void write_job_record(uint64_t id, const JobRecord& job, codec::JsonWriter& json
   if (!job.preferred_member.empty()) json.field("preferred_member", job.preferred_member);
   if (job.uses_relay) json.field("uses_relay", true);
   if (job.resumes != 0) json.field("resumes", job.resumes);
+  if (job.forked_by != 0) json.field("forked_by", job.forked_by);
   if (job.unconverted) {
     json.key("unconverted").begin_object().field("reason", job.unconverted->reason);
     json.key("continued").raw(continued_text(job.unconverted->continued)).end_object();
@@ -117,7 +118,8 @@ Result<JobRecord> parse_job_record(const codec::JsonValue& item, CatalogFields& 
                 .required_member = fields.text(item, "required_member"),
                 .preferred_member = fields.text(item, "preferred_member"),
                 .uses_relay = fields.get(item, "uses_relay", codec::JsonValue::Kind::kBool).flag,
-                .resumes = fields.number(item, "resumes")};
+                .resumes = fields.number(item, "resumes"),
+                .forked_by = fields.number(item, "forked_by")};
   WEIR_TRY(job.seed, parse_job_seed(item, fields));
   for (const codec::JsonValue& topic : fields.items(item, "dropped_sinks")) job.dropped_sinks.insert(topic.text);
   if (const codec::JsonValue* const unconverted = item.field("unconverted")) {

@@ -52,6 +52,7 @@ struct JobRecord {
   std::string preferred_member = {};         // chosen by a user
   bool uses_relay = false;                   // it has run on a member with a mail relay, so e-mails must wait for one
   uint64_t resumes = 0;                      // counts ALTER ... RESUME, which also retries a failed job
+  uint64_t forked_by = 0;  // the number of the first promotion that has brought the log of one of its origins; 0 if none
   std::optional<FailedConversion> unconverted = {};
 
   bool is_initialized() const { return !topic_id.is_zero(); }

@@ -187,7 +187,8 @@ Task<Result<void>> Failover::commit(Objects next, Names new_dataflows, const Ren
       return fail(ErrorCode::kConcurrentTransactions, "the objects were changed on another node at the same time; try again");
     // Revisions of a new catalog are above those of any earlier one.
     if (catalog.revision == 0) catalog.objects_revision = static_cast<uint64_t>(context_.env.clock.wall_ms());
-    WEIR_CHECK(apply_change({store_.objects(), next, new_dataflows, renames, member_}, catalog));
+    WEIR_CHECK(
+        apply_change({store_.objects(), next, new_dataflows, renames, member_, &context_.connectors.recoveries()}, catalog));
     if (!property.first.empty()) catalog.properties[property.first] = property.second;
     revision = catalog.objects_revision;
     return true;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/engine/connector/connector_sinks.h"
+#include "weir/engine/failover/group_recoveries.h"
 #include "weir/engine/failover/owner_requests.h"
 
 namespace weir::engine {
@@ -207,6 +208,8 @@ Task<Result<void>> JobReplica::take_over() {
     services_.on_change();
     taken = co_await services_.catalog.sync(patience);
   }
+  // A promotion is recorded before its topics are writable.
+  if (taken) taken = co_await read_group_recoveries(&services_.context, patience);
   needs_reopen_ = needs_reopen_ || !taken;
   required_revision_ = services_.catalog.latest().objects_revision;
   has_read_catalog_ = taken.has_value();
@@ -227,6 +230,7 @@ void JobReplica::start() {
     job_->update_options(*target_.spec);
   }
   if (target_.record.uses_relay) job_->require_mail_relay();
+  job_->set_forked_by(target_.record.forked_by);
   job_->start();
   services_.jobs.add(id_, std::move(follower_));
   services_.jobs.connect_inputs();

@@ -191,6 +191,7 @@ Task<Result<void>> SharedDeployment::commit(Objects next) {
 Task<void> SharedDeployment::maintain(runtime::StopToken stopping) {
   const Recovery* const last = last_recovery_with_state(context_.connectors.recoveries());
   if (last == nullptr || last->mirror.empty() || context_.hold() != SqlHold::kNone || catalog().revision == 0) co_return;
+  if (!context_.options.membership) co_return;  // the members of a group keep their names
   const std::string id = last->id.text();
   const auto has_adopted = [&](const CatalogState& state) {
     const auto adopted = state.properties.find(kAdoptedRecoveryProperty);

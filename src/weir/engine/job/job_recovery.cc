@@ -36,11 +36,13 @@ bool predates(const JobSpec& spec, const Recovery& recovery, const Recoveries& k
 
 }  // namespace
 
-TextMap follow_recoveries(const Recoveries& known, const JobSpec& spec, streams::Job& job,
+TextMap follow_recoveries(const Recoveries& known, const JobSpec& spec, uint64_t forked_by, streams::Job& job,
                           const std::vector<streams::TopicSink*>& sinks) {
   using enum RecoveryEffect::Kind;
   TextMap entries;
   for (const Recovery& recovery : known) {
+    const bool is_inherited = forked_by != 0 && std::cmp_greater_equal(recovery.number, forked_by);
+    if (!recovery.mirror.empty() && !is_inherited && recovery.find_topic(job.state_topic_id()) == nullptr) continue;
     auto effects = predates(spec, recovery, known) ? job.follow_recovery(recovery) : std::nullopt;
     if (!effects) continue;
     if (!recovery.mirror.empty()) add_fork_losses(recovery, sinks, *effects);

@@ -10,8 +10,9 @@
 
 namespace weir::engine {
 
-// Call it before the job and its writers run. `sinks` includes those of late records. Returns the entries with the effects.
-TextMap follow_recoveries(const Recoveries& known, const JobSpec& spec, streams::Job& job,
+// Call it before the job and its writers run. `sinks` includes those of late records. `forked_by` is JobRecord::forked_by.
+// Returns the entries with the effects.
+TextMap follow_recoveries(const Recoveries& known, const JobSpec& spec, uint64_t forked_by, streams::Job& job,
                           const std::vector<streams::TopicSink*>& sinks);
 
 }  // namespace weir::engine

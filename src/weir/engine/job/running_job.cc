@@ -130,7 +130,7 @@ void RunningJob::follow_recoveries() {
   }
   std::vector<streams::TopicSink*> sinks = late_writers_.sinks();
   sinks.insert(sinks.end(), sinks_.begin(), sinks_.end());
-  unstored_effects_ = engine::follow_recoveries(known, spec_, *job_, sinks);
+  unstored_effects_ = engine::follow_recoveries(known, spec_, forked_by_, *job_, sinks);
 }
 
 void RunningJob::start() {

@@ -79,6 +79,8 @@ class RunningJob {
   Result<void> fail_to_open(const Error& error) { return fail(failure_.emplace(error)); }
   // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
   void require_mail_relay() { requires_relay_ = true; }
+  // Passes JobRecord::forked_by. Call it before start().
+  void set_forked_by(uint64_t recovery) { forked_by_ = recovery; }
   streams::Job& job() const { return *job_; }
   // JobStorage::opening. Unless it is 0, the next opening may have the rows of any later epoch, or of another owner.
   uint64_t opening() const { return opening_; }
@@ -159,6 +161,7 @@ class RunningJob {
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
   LateWriters late_writers_;
   std::optional<Error> failure_;  // the error that ended the job
+  uint64_t forked_by_ = 0;
   TextMap unstored_effects_;
   Names caught_up_;
   Names incomplete_sinks_;  // those for which report_caught_up() must be repeated

@@ -292,11 +292,11 @@ class MirrorEditor {
     return check_tier_configs(draft_.context().configs(), resource, image().config(resource));
   }
 
-  // An equal ACL that already exists is marked only if `adopts` is set. Otherwise the mirror never removes it.
+  // An equal ACL that already exists is marked only if `adopts` is set. Otherwise the mirror removes only its own ACLs.
   Result<void> sync_acls(bool adopts) {
     const std::map<Uuid, Acl> own = acls_of_mirror(image(), change_.mirror_id);
     for (const Uuid id : change_.removed_acls) {
-      if (!own.contains(id) || !image().acls.contains(id)) continue;
+      if ((!adopts && !own.contains(id)) || !image().acls.contains(id)) continue;
       draft_.add(protocol::RemoveAccessControlEntryRecord{.id = id});
       set_state(key_of(kMirrorAclPrefix, id), std::nullopt);
     }

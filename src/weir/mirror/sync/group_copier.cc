@@ -87,6 +87,16 @@ Task<Result<bool>> is_share_group_used(client::Cluster& local, std::string group
       (counts_past && found->target_epoch > coordinator::modern::kFirstEpoch);
 }
 
+// Whether the source user lacks the permission on a group that does not exist. Nullopt if the source is unreachable.
+Task<std::optional<bool>> may_hide_groups(const GroupCopier::Pass& pass) {
+  const rpc::Patience patience = request_patience(pass.source, pass.stop);
+  const auto connection = co_await pass.source.any_broker(patience);
+  if (!connection) co_return std::nullopt;
+  const auto read = co_await client::fetch_offsets(*connection, pass.mirror.id.text(), std::nullopt, false, patience);
+  if (!read && client::is_transport_failure(read.error().code())) co_return std::nullopt;
+  co_return !read && read.error().code() == ErrorCode::kGroupAuthorizationFailed;
+}
+
 // Removes the copied offsets of a group that the source does not list. Its coordinator confirms the deletion, because a source
 // also omits the groups of a coordinator that is loading.
 Task<Result<void>> remove_deleted_group(const GroupCopier::Pass& pass, std::string group, bool is_share,
@@ -155,7 +165,11 @@ Task<Result<void>> GroupCopier::copy(Pass pass) {
   const Result<void> checked = co_await check_unlisted_groups(pass, *groups, findings);
   if (outcome && !checked)
     outcome = fail(checked.error().code(), "cannot check the local groups: " + failure_text(checked.error()));
-  if (groups->empty())
+  if (!groups->empty())
+    hides_groups_.reset();
+  else if (!hides_groups_)
+    hides_groups_ = co_await may_hide_groups(pass);
+  if (hides_groups_.value_or(false))
     findings.warnings.emplace_back(
         "the source lists no groups; if it has some, the source user lacks the permission Describe on them");
   std::erase_if(copied_,

@@ -37,6 +37,7 @@ class GroupCopier {
 
   std::set<std::string> copied_;
   std::set<std::string> copied_share_groups_;  // their offsets have no mark
+  std::optional<bool> hides_groups_;           // known only while the source lists none
   SyncFindings findings_;
 };
 

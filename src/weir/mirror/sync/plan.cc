@@ -11,6 +11,7 @@
 #include "weir/metadata/acl_host.h"
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/recoveries.h"
 
 namespace weir::mirror {
 namespace {
@@ -393,14 +394,21 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
   for (const std::string& user : users)
     plan.findings.skipped.push_back({"user", user, "it has ACLs but no local user, and passwords cannot be copied", true});
 
-  const std::map<Uuid, metadata::Acl> own = metadata::acls_of_mirror(image, mirror.id);
+  std::map<Uuid, metadata::Acl> own = metadata::acls_of_mirror(image, mirror.id);
+  // The source has received the ACLs of this cluster, so one that it lacks was revoked there since.
+  const Recoveries known = own.empty() && mirror.is_failback ? metadata::all_recoveries(image) : Recoveries();
+  const bool removes_revoked = !known.empty() && known.back().has_sql_state && known.back().has_acls;
   std::set<client::AclBinding> missing = wanted;
   for (const auto& [id, acl] : image.acls) {
     const client::AclBinding local = binding_of(acl);
     // A standby with SQL changes places with its source, so an equal ACL must follow the source from now on.
     if (!mirror.copies_sql || own.contains(id)) {
       missing.erase(local);
-    } else if (!wanted.contains(local) && acl_exclusion(local, topics, groups).empty()) {
+    } else if (wanted.contains(local) || !acl_exclusion(local, topics, groups).empty()) {
+      continue;
+    } else if (removes_revoked && acl.permission_type == metadata::kAclAllow) {
+      own.emplace(id, acl);
+    } else {
       plan.findings.warnings.push_back(
           fmt::format("an ACL of {} on {} exists only on this cluster, and is kept", local.principal, local.resource));
     }

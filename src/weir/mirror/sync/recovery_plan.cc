@@ -35,7 +35,10 @@ Recovery plan_promotion(const metadata::MetadataImage& image, const MirrorDefini
     if (earlier.id != promotion_id(mirror, earlier.id)) continue;
     for (const TopicFork& topic : earlier.topics) recorded.insert(topic.id);
   }
-  Recovery recovery{.number = next_recovery_number(known), .has_sql_state = mirror.copies_sql, .mirror = mirror.name};
+  Recovery recovery{.number = next_recovery_number(known),
+                    .has_sql_state = mirror.copies_sql,
+                    .has_acls = mirror.copies_acls,
+                    .mirror = mirror.name};
   for (const admin::MirrorTopicStatus& topic : topics) {
     if (topic.phase != MirrorPhase::kStopping || !due.contains(topic.name)) continue;
     const Uuid id = image.topic(topic.name)->id;

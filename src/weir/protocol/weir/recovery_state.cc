@@ -46,6 +46,7 @@ void visit_fields(auto& field, Recovery& recovery) {
   field("open", recovery.is_open);
   field("drill", recovery.is_drill);
   field("sql", recovery.has_sql_state);
+  field("acls", recovery.has_acls);
   field("mirror", recovery.mirror);
   field("topic", recovery.topics);
 }
@@ -103,6 +104,12 @@ const Recovery* open_recovery(const Recoveries& known) {
 const Recovery* last_recovery_with_state(const Recoveries& known) {
   const auto found = std::ranges::find_if(known.rbegin(), known.rend(), &Recovery::has_sql_state);
   return found == known.rend() ? nullptr : &*found;
+}
+
+const Recovery* first_promotion_of(const Recoveries& known, Uuid topic) {
+  const auto found =
+      std::ranges::find_if(known, [&](const Recovery& one) { return !one.mirror.empty() && one.find_topic(topic) != nullptr; });
+  return found == known.end() ? nullptr : &*found;
 }
 
 Recovery inherited(Recovery recovery) {

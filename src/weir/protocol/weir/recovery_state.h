@@ -55,6 +55,7 @@ struct RecoveryEffect {
     kStopped,       // its target is newer
     kKeepsRows,     // its target keeps the rows that the original has written
     kReadsAgain,    // a source reads its tables again
+    kMaySkip,       // the position of a file source and its topic were copied up to different points
   };
   Kind kind = Kind::kIncludesLost;
   std::string topic = {};
@@ -80,6 +81,7 @@ struct Recovery {
   bool is_open = false;        // the original may still run, so nothing outside is taken from it
   bool is_drill = false;       // it stays open
   bool has_sql_state = false;  // the state of SQL objects was written by the original
+  bool has_acls = false;       // a promotion has brought the ACLs of the original
   std::string mirror = {};     // of a promotion
   std::vector<TopicFork> topics = {};
   std::vector<ObjectEffects> objects = {};
@@ -94,6 +96,8 @@ using Recoveries = std::vector<Recovery>;  // oldest first
 int64_t next_recovery_number(const Recoveries& known);
 // The newest that has brought SQL state from the original; null if there is none.
 const Recovery* last_recovery_with_state(const Recoveries& known);
+// The oldest promotion that has brought the topic from the original; null if there is none.
+const Recovery* first_promotion_of(const Recoveries& known, Uuid topic);
 // The newest one if it is open; otherwise null.
 const Recovery* open_recovery(const Recoveries& known);
 // The form in which a mirror, a backup or a bucket passes an earlier recovery to another cluster: finished, with only its forks.

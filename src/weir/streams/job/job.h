@@ -121,6 +121,7 @@ class Job {
   // followed it before. Otherwise no position stays beyond a fork, and the readers of lost records report a RowIssue. Returns the
   // effects by dataflow, or nullopt. Store them before run(), whose first epoch has the change.
   std::optional<std::map<std::string, std::vector<RecoveryEffect>>> follow_recovery(const Recovery& recovery);
+  Uuid state_topic_id() const;
   // Reads until `stop`, then makes everything durable. Transient errors of a topic are retried and reported in status(). An epoch
   // that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);

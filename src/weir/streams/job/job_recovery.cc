@@ -59,14 +59,20 @@ void Job::State::move_to_forks(const Recovery& recovery) {
   for (const auto& [source, gap] : gaps) report_gap(gap);
 }
 
+Uuid Job::state_topic_id() const { return state_->options.state_topic.id; }
+
 std::optional<std::map<std::string, std::vector<RecoveryEffect>>> Job::follow_recovery(const Recovery& recovery) {
   State& job = *state_;
   DataflowProgress& progress = job.dataflows.progress();
   const bool is_promotion = !recovery.mirror.empty();
-  if (is_promotion && recovery.find_topic(job.options.state_topic.id) == nullptr) return std::nullopt;
+  int64_t followed = 0;
+  for (size_t dataflow = 0; dataflow < job.dataflows.size(); ++dataflow)
+    followed = std::max(followed, progress.issues(dataflow).followed_recovery());
+  // A dataflow that has joined the job since may later be its only one.
   for (size_t dataflow = 0; dataflow < job.dataflows.size(); ++dataflow) {
-    if (progress.issues(dataflow).followed_recovery() >= recovery.number) return std::nullopt;
+    if (progress.issues(dataflow).followed_recovery() < followed) progress.issues(dataflow).set_followed_recovery(followed);
   }
+  if (followed >= recovery.number) return std::nullopt;
   const bool began_after_it = recovery.has_sql_state && job.frontier.epoch == 0 && !is_promotion;
   std::map<std::string, std::vector<RecoveryEffect>> effects;
   for (size_t dataflow = 0; dataflow < job.dataflows.size(); ++dataflow) {

@@ -1,0 +1,69 @@
+"""Readers that the drill lacks: a group of `weir sql run`, a file source, and a topic sink that is created after a promotion."""
+
+import signal
+from pathlib import Path
+
+import drill
+from pipeline import recoveries, run
+from support.cluster import retry
+from support.node import temporary_directory
+
+ORDERS = "CREATE SOURCE orders (n int) WITH (topic = 'orders');"
+
+
+def produce(weir, first, end):
+    weir.live().produce("orders", [{"value": {"n": n}} for n in range(first, end)])
+
+
+class ReadersTest(drill.Drill):
+    def start_pair(self):
+        primary, standby = (self.start_cluster(1, *drill.SMALL) for _ in range(2))
+        run(primary, "topic", "create", "orders", "--partitions", 1)
+        produce(primary, 0, 10)
+        return primary, standby
+
+    def test_group_whose_state_is_ahead_of_the_records(self):
+        primary, standby = self.start_pair()
+        run(standby, "mirror", "create", "primary", "--from", primary.live().bootstrap)
+        retry(lambda: self.ends(standby), self.ends(primary))
+        saved = self.save_partitions(standby, ["orders-*"])
+        produce(primary, 10, 20)
+        sql = ORDERS + "CREATE MATERIALIZED VIEW total AS SELECT count(*), sum(n) FROM orders"
+        group = self.start_group(primary, sql, 1)
+        retry(lambda: group[0].rows("total"), ["[20, 190]"])
+        drill.stop_all(group, signal.SIGTERM)
+        retry(lambda: self.ends(standby), self.ends(primary))
+        for weir in (standby, primary):
+            drill.stop_all(weir, signal.SIGTERM)
+        drill.put_back(saved)
+        standby.start()
+        run(standby, "mirror", "promote", "primary", "--force")
+        produce(standby, 100, 115)
+        group = self.start_group(standby, sql, 1)
+        retry(lambda: group[0].rows("total"), [f"[35, {190 + sum(range(100, 115))}]"])
+        (effect,) = recoveries(standby)[-1]["effects"]
+        self.assertEqual([effect[key] for key in ("effect", "first_offset", "end_offset")], ["includes_lost", 10, 20])
+
+    def test_file_source_is_listed(self):
+        directory = Path(self.enterContext(temporary_directory())).resolve()
+        (directory / "log").write_text('{"n": 1}\n')
+        primary, standby = self.start_pair()
+        primary.live().query(f"CREATE SOURCE lines (n int) WITH (connector = 'file', path = '{directory}/log')")
+        run(standby, "mirror", "create", "primary", "--from", primary.live().bootstrap, "--sql")
+        retry(lambda: standby.live().query("SELECT n FROM lines"), ["1"])
+        drill.stop_all(primary, signal.SIGKILL)
+        run(standby, "mirror", "promote", "primary", "--force")
+        retry(lambda: [(one["object"], one["effect"]) for one in recoveries(standby)[-1]["effects"]], [("lines", "may_skip")])
+
+    def test_new_sink_would_repeat_its_rows(self):
+        primary, standby = self.start_pair()
+        sink = "CREATE SINK invoices AS SELECT n FROM orders"
+        primary.live().query(ORDERS, sink)
+        retry(lambda: len(primary.live().sink_records("invoices")), 10)
+        run(standby, "mirror", "create", "primary", "--from", primary.live().bootstrap)
+        run(standby, "mirror", "promote", "primary")
+        standby.live().query(ORDERS)
+        self.assertIn("ERROR:  sink", standby.live().psql(sink).stderr)
+        self.assertNotIn("invoices", standby.live().objects())
+        run(standby, "sql", "load", "--yes", "-e", sink)
+        retry(lambda: len(standby.live().sink_records("invoices")), 20)
