@@ -25,10 +25,16 @@ RESUMES = [*(f"ALTER SINK {name} RESUME" for name in CONNECTOR_SINKS), "ALTER SO
 
 
 def stop_all(weir, how):
-    for node in weir.running():
+    """A second SIGTERM would end a node without a clean shutdown, and its journal would then undo an injected lag."""
+    nodes = weir.running()
+    for node in nodes:
         node.process.send_signal(how)
-    for node in weir.running():
-        node.kill() if how == signal.SIGKILL else node.stop(how)
+    for node in nodes:
+        if how == signal.SIGKILL:
+            node.kill()
+        else:
+            retry(lambda node=node: node.process.poll() is not None, what="the node to exit")
+            node.stop(how)
 
 
 def put_back(saved):
@@ -175,6 +181,8 @@ class Drill(ClusterTest):
         if disk_fault:
             disk_fault(standby[0])
         verdict = Verdict(self.pipeline, standby)
+        if "records" in lagging:
+            self.assertEqual(verdict.lost, in_doubt)
         verdict.resume_stopped_sinks()
         new = self.judge(standby, verdict, in_doubt)
         # This view gets another job before it has followed the promotion.

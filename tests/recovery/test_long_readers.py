@@ -25,14 +25,15 @@ class ReadersTest(drill.Drill):
     def test_group_whose_state_is_ahead_of_the_records(self):
         primary, standby = self.start_pair()
         run(standby, "mirror", "create", "primary", "--from", primary.live().bootstrap)
-        retry(lambda: self.ends(standby), self.ends(primary))
+        retry(lambda: self.ends(standby), ["orders|0|10"])
         saved = self.save_partitions(standby, ["orders-*"])
         produce(primary, 10, 20)
         sql = ORDERS + "CREATE MATERIALIZED VIEW total AS SELECT count(*), sum(n) FROM orders"
         group = self.start_group(primary, sql, 1)
         retry(lambda: group[0].rows("total"), ["[20, 190]"])
         drill.stop_all(group, signal.SIGTERM)
-        retry(lambda: self.ends(standby), self.ends(primary))
+        run(primary, "topic", "create", "last", "--partitions", 1)  # the ends are sampled
+        retry(lambda: "last|0|0" in (ends := self.ends(primary)) and ends == self.ends(standby), what="the copy")
         for weir in (standby, primary):
             drill.stop_all(weir, signal.SIGTERM)
         drill.put_back(saved)
