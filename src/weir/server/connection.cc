@@ -11,6 +11,21 @@ constexpr Duration kRoomCheck = 100ms;
 // What arrives below a low-water mark is no activity that we hear of. Where connections are closed sooner than this, every piece of a
 // large request is heard; else one that takes longer for half a MiB has lost the patience of its client long before.
 constexpr Duration kIdleForLargeReads = 1min;
+constexpr size_t kLargeFrameBytes = size_t{4} << 20;
+constexpr Duration kReadTurnMax = 250ms;
+
+// Returns a permit of UserPace::large_reads() at the end of its scope, or earlier if the read waits for the client.
+class ReadTurn final : private runtime::Timer {
+ public:
+  ReadTurn(runtime::Executor& executor, runtime::Semaphore& turns) : held_(std::in_place, turns) {
+    executor.arm(*this, executor.now() + kReadTurnMax);
+  }
+
+ private:
+  void on_fire() override { held_.reset(); }
+
+  std::optional<runtime::HeldPermit> held_;
+};
 
 bool is_produce(const Request& request) { return request.info.api_key == static_cast<int16_t>(protocol::ApiKey::kProduce); }
 }  // namespace
@@ -93,7 +108,8 @@ Task<Result<void>> Connection::take_requests() {
     } else if (is_resting()) {
       co_await rest();
     } else {
-      WEIR_CO_CHECK(co_await read_more());
+      Task<Result<void>> reading = reader_.partial_frame_bytes() > kLargeFrameBytes ? read_in_turn() : read_more();
+      WEIR_CO_CHECK(co_await std::move(reading));
       WEIR_CO_CHECK(co_await take_frames());
     }
   }
@@ -107,8 +123,22 @@ Task<void> Connection::rest() {
   }
 }
 
+// Errors: those of read_more.
+Task<Result<void>> Connection::read_in_turn() {
+  const std::shared_ptr<UserPace> pace = pace_of(services_, session_);
+  if (pace == nullptr) co_return co_await read_more();
+  runtime::Executor& executor = services_.environment.executor;
+  const Result<void> readable = co_await stream_.readable();
+  if (!readable) co_return fail(ErrorCode::kConnectionClosed);
+  const Result<void> waited = co_await pace->large_reads().acquire(executor, 1, Deadline::never(), stop_.token());
+  if (!waited) co_return fail(ErrorCode::kConnectionClosed);
+  ReadTurn turn(executor, pace->large_reads());
+  co_await runtime::yield(executor);  // otherwise the turns would follow each other within one iteration of the loop
+  co_return co_await read_more(true);
+}
+
 // Errors: kConnectionClosed, if the connection was reset or closed here.
-Task<Result<void>> Connection::read_more() {
+Task<Result<void>> Connection::read_more(bool has_turn) {
   if (!is_outside() && stream_.should_move()) co_await stream_.move();
   const bool is_on_control = stream_.shard() == runtime::kControlShard;
   if (!is_on_control && decoder_ == nullptr) {
@@ -117,7 +147,8 @@ Task<Result<void>> Connection::read_more() {
   }
   if (decoder_ != nullptr) decoder_->prepare();
   RequestDecoder* const decoder = is_on_control ? nullptr : decoder_.get();
-  const Result<size_t> count = co_await stream_.run([this, decoder](runtime::Stream& stream) { return receive(stream, decoder); });
+  const auto read = [this, decoder, has_turn](runtime::Stream& stream) { return receive(stream, decoder, has_turn); };
+  const Result<size_t> count = co_await stream_.run(read);
   if (!count) co_return fail(ErrorCode::kConnectionClosed);
   if (*count == 0) {
     drain();  // as in Kafka, a client that has only stopped sending still receives its responses
@@ -133,7 +164,7 @@ Task<Result<void>> Connection::read_more() {
 }
 
 // Runs on the stream's shard.
-Task<Result<size_t>> Connection::receive(runtime::Stream& stream, RequestDecoder* decoder) {
+Task<Result<size_t>> Connection::receive(runtime::Stream& stream, RequestDecoder* decoder, bool has_turn) {
   if (reader_.holds_idle_block()) {
     awaits_request_ = true;
     const Result<void> readable = co_await stream.readable();
@@ -141,7 +172,8 @@ Task<Result<size_t>> Connection::receive(runtime::Stream& stream, RequestDecoder
     if (!readable) co_return fail(ErrorCode::kConnectionClosed);
   }
   const MutableBytes space = reader_.space();
-  const size_t worth_waking = services_.options.connections_max_idle >= kIdleForLargeReads ? reader_.missing_bytes() : 1;
+  const bool may_wait = !has_turn && services_.options.connections_max_idle >= kIdleForLargeReads;
+  const size_t worth_waking = may_wait ? reader_.missing_bytes() : 1;
   WEIR_CO_TRY(const size_t count, co_await stream.read_some(space, worth_waking));
   reader_.filled(count);
   if (decoder == nullptr) co_return count;

@@ -63,8 +63,9 @@ class Connection final : public ListHook, private runtime::Timer {
   // The frame of an inlined coroutine becomes a part of its caller's, which an idle connection keeps. Hence the attribute noinline
   // on those that run only for some requests.
   Task<Result<void>> take_requests();
-  Task<Result<void>> read_more();
-  Task<Result<size_t>> receive(runtime::Stream& stream, RequestDecoder* decoder);
+  Task<Result<void>> read_in_turn();
+  Task<Result<void>> read_more(bool has_turn = false);
+  Task<Result<size_t>> receive(runtime::Stream& stream, RequestDecoder* decoder, bool has_turn);
   static Task<void> release_idle_block(Connection* self);
   bool must_wait_for_room() const;
   [[gnu::noinline]] Task<Result<void>> room_to_read();

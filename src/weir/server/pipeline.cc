@@ -39,17 +39,6 @@ Result<Request> parse_request(const SharedBytes& frame, Session& session, std::s
   return request;
 }
 
-// Null for a client that has yet to log in, and for a user that may act as a node, as every user may without an authorizer.
-std::shared_ptr<UserPace> pace_of(Services& services, Session& session) {
-  if (session.is_this_node || (session.login != nullptr && !session.login->is_authenticated())) return nullptr;
-  if (!session.pace) {
-    const bool is_node =
-        services.authorizer.may(session.principal, session.peer->host, security::Operation::kClusterAction, security::kCluster);
-    session.pace = is_node ? nullptr : services.paces.of(session.principal, services.environment.executor.now());
-  }
-  return *session.pace;
-}
-
 bool transfers_records(const Request& request) {
   using enum protocol::ApiKey;
   const auto key = static_cast<protocol::ApiKey>(request.info.api_key);
@@ -107,6 +96,16 @@ class [[nodiscard]] ChargedStart {
 }
 
 }  // namespace
+
+std::shared_ptr<UserPace> pace_of(Services& services, Session& session) {
+  if (session.is_this_node || (session.login != nullptr && !session.login->is_authenticated())) return nullptr;
+  if (!session.pace) {
+    const bool is_node =
+        services.authorizer.may(session.principal, session.peer->host, security::Operation::kClusterAction, security::kCluster);
+    session.pace = is_node ? nullptr : services.paces.of(session.principal, services.environment.executor.now());
+  }
+  return *session.pace;
+}
 
 Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now, std::shared_ptr<DecodedRequest> decoded) {
   WEIR_TRY(Request request, parse_request(frame, session, std::move(decoded)));

@@ -19,6 +19,9 @@ struct Services;
 // `decoded` is the same frame, if the connection's shard has decoded it.
 Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now = {}, std::shared_ptr<DecodedRequest> decoded = {});
 
+// Null for a client that has yet to log in, and for a user that may act as a node, as every user may without an authorizer.
+std::shared_ptr<UserPace> pace_of(Services& services, Session& session);
+
 // Runs the handler. Errors: kMalformedFrame (the body cannot be read), and those of encoding the answer: close.
 // `request` must outlive the await.
 Task<Result<Answer>> answer_request(Services& services, const Request& request);

@@ -38,6 +38,8 @@ class UserPace {
   void charge(Duration cost, MonoTime now) {
     ready_at_ = std::max(ready_at_, now + -(kTimePerCost * kBurstCost)) + kTimePerCost * cost;
   }
+  // Receiving a large request is slow, because its memory is new to the process. The user's connections therefore take turns.
+  runtime::Semaphore& large_reads() { return large_reads_; }
 
  private:
   runtime::Task<Result<void>> wait_for_turn(runtime::Executor* executor, runtime::StopToken stop) {
@@ -48,6 +50,7 @@ class UserPace {
   }
 
   runtime::Semaphore queue_{1};
+  runtime::Semaphore large_reads_{1};
   size_t waiting_bytes_ = 0;
   MonoTime ready_at_;
 };
