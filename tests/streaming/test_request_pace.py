@@ -36,8 +36,8 @@ class RequestPaceTest(NodeTest):
         """The connections of a user read them in turn, and no client can keep the turn."""
         node = self.start_node(AUTHORIZER, node_class=OwnedNode)
         request = metadata_request(1, [str(number).encode().ljust(25_000, b"x") for number in range(200)])
-        stalled = [self.enterContext(socket.create_connection(("localhost", node.port), WAIT_SECONDS)) for _ in range(3)]
-        for connection, sent in zip(stalled, (100, 1 << 16, 1 << 20), strict=True):
+        stalled = [self.enterContext(socket.create_connection(("localhost", node.port), WAIT_SECONDS)) for _ in range(13)]
+        for connection, sent in zip(stalled, (100, *[1 << 22] * 10, 1 << 16, 1 << 20), strict=True):
             connection.sendall(request[:sent])
         self.assertTrue(is_answered(node, request))
         stalled[0].sendall(request[100:])

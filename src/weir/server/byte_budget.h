@@ -74,6 +74,7 @@ class BudgetShare {
   }
 
   size_t bytes() const { return bytes_; }
+  size_t user_bytes() const { return has_user() ? user_->second.bytes : bytes_; }
   void take(size_t bytes) {
     bytes_ += bytes;
     if (has_user()) user_->second.bytes += bytes;

@@ -11,8 +11,10 @@ constexpr Duration kRoomCheck = 100ms;
 // What arrives below a low-water mark is no activity that we hear of. Where connections are closed sooner than this, every piece of a
 // large request is heard; else one that takes longer for half a MiB has lost the patience of its client long before.
 constexpr Duration kIdleForLargeReads = 1min;
-constexpr size_t kLargeFrameBytes = size_t{4} << 20;
+// While a user has more bytes of unanswered requests, its connections read large requests in turn.
+constexpr size_t kUserBytesBeforeTurns = size_t{32} << 20;
 constexpr Duration kReadTurnMax = 250ms;
+constexpr size_t kFastReadBytes = size_t{512} << 10;
 
 // Returns a permit of UserPace::large_reads() at the end of its scope, or earlier if the read waits for the client.
 class ReadTurn final : private runtime::Timer {
@@ -20,6 +22,7 @@ class ReadTurn final : private runtime::Timer {
   ReadTurn(runtime::Executor& executor, runtime::Semaphore& turns) : held_(std::in_place, turns) {
     executor.arm(*this, executor.now() + kReadTurnMax);
   }
+  bool is_held() const { return held_.has_value(); }
 
  private:
   void on_fire() override { held_.reset(); }
@@ -108,7 +111,8 @@ Task<Result<void>> Connection::take_requests() {
     } else if (is_resting()) {
       co_await rest();
     } else {
-      Task<Result<void>> reading = reader_.partial_frame_bytes() > kLargeFrameBytes ? read_in_turn() : read_more();
+      const bool needs_turn = reader_.partial_frame_bytes() > kSmallFrameBytes && unanswered_.user_bytes() > kUserBytesBeforeTurns;
+      Task<Result<void>> reading = needs_turn ? read_in_turn() : read_more();
       WEIR_CO_CHECK(co_await std::move(reading));
       WEIR_CO_CHECK(co_await take_frames());
     }
@@ -133,8 +137,15 @@ Task<Result<void>> Connection::read_in_turn() {
   const Result<void> waited = co_await pace->large_reads().acquire(executor, 1, Deadline::never(), stop_.token());
   if (!waited) co_return fail(ErrorCode::kConnectionClosed);
   ReadTurn turn(executor, pace->large_reads());
-  co_await runtime::yield(executor);  // otherwise the turns would follow each other within one iteration of the loop
-  co_return co_await read_more(true);
+  // A fast client keeps the turn, because requests that all grow together would use up the memory before any is complete.
+  for (bool is_fast = true; is_fast && turn.is_held() && !must_wait_for_room();) {
+    co_await runtime::yield(executor);  // otherwise the reads would follow each other within one iteration of the loop
+    const size_t missing = reader_.missing_bytes();
+    WEIR_CO_CHECK(co_await read_more(true));
+    const size_t left = reader_.missing_bytes();
+    is_fast = left > 0 && missing - left >= kFastReadBytes;
+  }
+  co_return Result<void>();
 }
 
 // Errors: kConnectionClosed, if the connection was reset or closed here.

@@ -38,7 +38,7 @@ class UserPace {
   void charge(Duration cost, MonoTime now) {
     ready_at_ = std::max(ready_at_, now + -(kTimePerCost * kBurstCost)) + kTimePerCost * cost;
   }
-  // Receiving a large request is slow, because its memory is new to the process. The user's connections therefore take turns.
+  // Receiving many large requests is slow, because their memory is new to the process. The connections therefore take turns.
   runtime::Semaphore& large_reads() { return large_reads_; }
 
  private:
