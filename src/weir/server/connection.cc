@@ -111,7 +111,8 @@ Task<Result<void>> Connection::take_requests() {
     } else if (is_resting()) {
       co_await rest();
     } else {
-      const bool needs_turn = reader_.partial_frame_bytes() > kSmallFrameBytes && unanswered_.user_bytes() > kUserBytesBeforeTurns;
+      const bool needs_turn =
+          reader_.partial_frame_bytes() > kSmallFrameBytes && unanswered_.user_bytes() > kUserBytesBeforeTurns;
       Task<Result<void>> reading = needs_turn ? read_in_turn() : read_more();
       WEIR_CO_CHECK(co_await std::move(reading));
       WEIR_CO_CHECK(co_await take_frames());
