@@ -3,6 +3,7 @@
 import socket
 import struct
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from support.node import NodeTest
 from support.secure_node import AUTHORIZER, OwnedNode
@@ -42,6 +43,21 @@ class RequestPaceTest(NodeTest):
         self.assertTrue(is_answered(node, request))
         stalled[0].sendall(request[100:])
         self.assertTrue(stalled[0].recv(1))
+
+    def test_partly_received_requests_do_not_wait_for_each_other(self):
+        """Together they use up the memory for requests before any of them is complete."""
+        node = self.start_node("queued.max.request.bytes=1000000", "socket.request.max.bytes=1000000")
+        request = metadata_request(1)
+        connections = [self.enterContext(socket.create_connection(("localhost", node.port), WAIT_SECONDS)) for _ in range(40)]
+        for connection in connections:
+            connection.sendall(request[:50_000])
+
+        def finish(connection):
+            connection.sendall(request[50_000:])
+            return connection.recv(1) != b""
+
+        with ThreadPoolExecutor(len(connections)) as pool:
+            self.assertTrue(all(pool.map(finish, connections)))
 
     def test_elements_of_all_arrays_are_limited(self):
         node = self.start_node(AUTHORIZER, node_class=OwnedNode)

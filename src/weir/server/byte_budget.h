@@ -2,7 +2,8 @@
 //
 // A budget is soft: who finds room takes all it needs, so that one large request never waits for room that cannot come. It
 // counts; who uses it must ask `is_full` first. So that one user cannot stop the others, a user that holds less than an eighth
-// may exceed it by a quarter.
+// may exceed it by a quarter. Partly received requests could use it up and wait for each other, so one share at a time may have
+// an overdraft, with which it completes its request.
 //
 // Owner    node. Shard    the broker shard.
 // Holds    used() is the sum of all shares
@@ -24,7 +25,7 @@ class ByteBudget {
   size_t used() const { return used_; }
   size_t room() const { return used_ < bytes_max_ ? bytes_max_ - used_ : 0; }
   bool is_full() const { return used_ >= bytes_max_; }
-  // Woken when a full budget has room again.
+  // Woken when a full budget has room again, and when the overdraft ends.
   runtime::WaitQueue& freed() { return freed_; }
 
  private:
@@ -45,6 +46,7 @@ class ByteBudget {
 
   size_t bytes_max_;
   size_t used_ = 0;
+  bool has_overdraft_ = false;
   Users users_;
   runtime::WaitQueue freed_;
 };
@@ -57,6 +59,7 @@ class BudgetShare {
   BudgetShare& operator=(const BudgetShare&) = delete;
   ~BudgetShare() {
     give_back_all();
+    end_overdraft();
     if (has_user() && --user_->second.shares == 0) budget_.users_.erase(user_);
   }
 
@@ -71,6 +74,19 @@ class BudgetShare {
     if (!budget_.is_full()) return false;
     const size_t eighth = budget_.bytes_max_ / 8;
     return !has_user() || user_->second.bytes >= eighth || budget_.used_ - budget_.bytes_max_ >= 2 * eighth;
+  }
+
+  bool has_overdraft() const { return has_overdraft_; }
+  // Returns false if another share has it.
+  bool begin_overdraft() {
+    if (budget_.has_overdraft_) return has_overdraft_;
+    budget_.has_overdraft_ = has_overdraft_ = true;
+    return true;
+  }
+  void end_overdraft() {
+    if (!has_overdraft_) return;
+    budget_.has_overdraft_ = has_overdraft_ = false;
+    budget_.freed_.notify_all();
   }
 
   size_t bytes() const { return bytes_; }
@@ -92,6 +108,7 @@ class BudgetShare {
   ByteBudget& budget_;
   ByteBudget::Users::iterator user_ = budget_.users_.end();
   size_t bytes_ = 0;
+  bool has_overdraft_ = false;
 };
 
 struct ByteBudgets {

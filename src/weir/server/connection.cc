@@ -225,6 +225,7 @@ Task<Result<void>> Connection::take_frames() {
   while (!closing_ && !draining_) {
     WEIR_CO_TRY(std::optional<SharedBytes> frame, reader_.next());
     if (!frame) break;
+    overdraft_until_ = kFarFuture;
     WEIR_CO_CHECK(check_size(frame->size()));
     if (session_.login != nullptr && session_.login->expects_raw_token()) {
       WEIR_CO_CHECK(co_await take_login_message(*frame));
@@ -277,7 +278,8 @@ Task<Result<void>> Connection::take_login_message(const SharedBytes& frame) {
 }
 
 bool Connection::must_wait_for_room() const {
-  return unanswered_.is_full_for_user() && (outbox_.places() > 0 || reader_.partial_frame_bytes() > kSmallFrameBytes);
+  if (!unanswered_.is_full_for_user()) return false;
+  return outbox_.places() > 0 || (reader_.partial_frame_bytes() > kSmallFrameBytes && !unanswered_.has_overdraft());
 }
 
 // Errors: kUnavailable, when the budget stays used up while this connection holds a part of a large request.
@@ -287,6 +289,10 @@ Task<Result<void>> Connection::room_to_read() {
   while (!closing_ && !draining_ && must_wait_for_room()) {
     if (outbox_.places() > 0) {
       give_up = executor.now() + kRoomWaitMax;  // what is in process will give room back
+    } else if (unanswered_.begin_overdraft()) {
+      overdraft_until_ = executor.now() + kRoomWaitMax;
+      executor.arm(*this, patient_until());
+      break;
     } else if (executor.now() >= give_up) {
       // At once, so that those who wait as well may go on.
       unanswered_.give_back_all();
@@ -335,6 +341,7 @@ void Connection::say_closing(const Error& why) {
 
 void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
   unanswered_.give_back(place.request_bytes);
+  unanswered_.end_overdraft();
   last_active_ = services_.environment.executor.now();
   is_shrunk_ = false;
   has_last_answer_ |= !answer || answer->close_connection;
@@ -355,13 +362,22 @@ Task<void> Connection::write_answers(Connection* self) {
 }
 
 MonoTime Connection::patient_until() const {
-  const MonoTime idle = std::min(must_go_, last_active_ + services_.options.connections_max_idle);
+  const MonoTime idle = std::min({must_go_, overdraft_until_, last_active_ + services_.options.connections_max_idle});
   return is_outside() ? std::min(idle, connected_ + Login::kTimeout) : idle;
 }
 
 // A request in process does not count as activity, as in Kafka: its client may be gone, and its wait may be as long as it asked.
 void Connection::on_fire() {
   runtime::Executor& executor = services_.environment.executor;
+  if (overdraft_until_ <= executor.now()) {
+    overdraft_until_ = kFarFuture;
+    if (unanswered_.is_full_for_user()) {
+      say_closing({ErrorCode::kUnavailable, fmt::format("timed out receiving a large request; requests in progress hold {} bytes",
+                                                        services_.bytes.requests.used())});
+      return close();
+    }
+    unanswered_.end_overdraft();
+  }
   if (patient_until() > executor.now()) {
     executor.arm(*this, std::max(patient_until(), executor.now() + 1s));
     return;

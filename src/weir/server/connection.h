@@ -10,7 +10,8 @@
 //          password is no more ends, kFarewellMax later at the latest.
 // Bounds   kProduceOverlapMax requests, kUnsentBytesMax bytes of answers; above either, no further frame is taken.
 //          Services::bytes bounds all connections together: while requests use it up, a connection that has some in process, or
-//          receives a large one, does not read; one whose large request finds no room for kRoomWaitMax is closed.
+//          receives a large one, does not read; one whose large request finds no room for kRoomWaitMax is closed. One connection at
+//          a time has the budget's overdraft, and is closed if its request takes longer than that to arrive.
 #pragma once
 
 #include <memory>
@@ -110,6 +111,7 @@ class Connection final : public ListHook, private runtime::Timer {
   bool draining_ = false;
   bool has_last_answer_ = false;         // the connection ends with an answer that is on its way
   MonoTime must_go_ = kFarFuture;
+  MonoTime overdraft_until_ = kFarFuture;  // while it receives a request with the overdraft
   UnauthenticatedConnection unauthenticated_{*this};
   runtime::WaitQueue room_;              // a place was freed
 };
