@@ -1,4 +1,4 @@
-"""Readers that the drill lacks: a group of `weir sql run`, a file source, and a topic sink that is created after a promotion."""
+"""Readers that the drill lacks: a group of `weir sql run`, a file source, and sinks that are created or edited afterwards."""
 
 import signal
 from pathlib import Path
@@ -7,6 +7,7 @@ import drill
 from pipeline import recoveries, run
 from support.cluster import retry
 from support.node import temporary_directory
+from support.postgres import running_postgres
 
 ORDERS = "CREATE SOURCE orders (n int) WITH (topic = 'orders');"
 
@@ -68,3 +69,36 @@ class ReadersTest(drill.Drill):
         self.assertNotIn("invoices", standby.live().objects())
         run(standby, "sql", "load", "--yes", "-e", sink)
         retry(lambda: len(standby.live().sink_records("invoices")), 20)
+
+    def test_sinks_of_one_job_are_resumed_and_edited(self):
+        """Fails if a RESUME is lost while the job restarts for another, or if an edit deletes rows whose records are lost."""
+        postgres = self.enterContext(running_postgres())
+        primary, standby = self.start_pair()
+        names = [f"counts_{number}" for number in range(6)]
+
+        def sink(name, columns="count(*)"):
+            target = f"connector = 'postgres', url = '{postgres.url()}'"
+            return f"CREATE OR REPLACE SINK {name} AS SELECT n, {columns} FROM orders GROUP BY n WITH ({target});"
+
+        def counts():
+            return [int(postgres.query(f"SELECT count(*) FROM {name}")[0]) for name in names]
+
+        primary.live().query(ORDERS + "".join(map(sink, names)))
+        retry(counts, [10] * 6)
+        run(standby, "mirror", "create", "primary", "--from", primary.live().bootstrap, "--sql")
+        retry(lambda: set(names) <= set(standby.live().objects()) and self.ends(primary) == self.ends(standby), what="the copy")
+        run(standby, "mirror", "pause", "primary")
+        produce(primary, 10, 20)
+        retry(counts, [20] * 6)
+        drill.stop_all(primary, signal.SIGKILL)
+        run(standby, "mirror", "promote", "primary", "--force")
+        retry(lambda: [one["object"] for one in recoveries(standby)[-1]["effects"] if one["effect"] == "stopped"], names)
+        standby.live().query(*(f"ALTER SINK {name} RESUME" for name in names))
+        produce(standby, 100, 105)
+        retry(counts, [25] * 6)
+
+        self.assertIn("rows from before a recovery", standby.live().psql(sink(names[0], "count(*), max(n)")).stderr)
+        produce(standby, 105, 106)
+        retry(counts, [26] * 6)
+        standby.live().query(f"ALTER SINK {names[0]} ACCEPT")
+        retry(counts, [16] + [26] * 5)

@@ -79,6 +79,12 @@ RecoveryRows fork_rows(const Recovery& recovery) {
   RecoveryRows rows;
   RecoveryRows others;
   for (const TopicFork& topic : recovery.topics) {
+    if (!recovery.is_clean() && topic.name == kSqlCatalogTopic) {
+      const PartitionFork fork = topic.at(PartitionIndex(0));
+      if (fork.original_end > fork.offset && fork.renumbered_from == kNoOffset)
+        rows.emplace(rows.begin(), "SQL definitions",
+                     "may lack the last CREATE, ALTER and DROP statements; load your files again");
+    }
     if (recovery.is_clean() || is_internal_topic(topic.name) || topic.name.starts_with(kWeirTopicPrefix)) continue;
     if (topic.is_emptied) rows.emplace_back(topic.name, "has lost all records");
     for (size_t index = 0; index < topic.partitions.size() && !topic.is_emptied; ++index) {
@@ -121,6 +127,8 @@ std::vector<std::string> recovery_lines(const Recovery& recovery) {
   size_t width = 0;
   for (const auto& [subject, text] : rows) width = std::max(width, subject.size());
   for (const auto& [subject, text] : rows) lines.push_back(fmt::format("  {:{}}  {}", subject, width, text));
+  if (recovery.has_sql_state && !recovery.is_clean() && !rows.empty())
+    lines.emplace_back("  SQL objects that have not started since are not listed; see SHOW JOBS and SHOW CONNECTORS");
   if (rows.empty()) lines.emplace_back("  nothing is lost or repeated");
   return lines;
 }

@@ -260,6 +260,8 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
       wanted.is_view() ||
       (alert != nullptr ? alert->delay_us > 0 || !streams::is_append_only(*wanted.plan())
                         : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
+  if (needs_history && wanted.connector() != nullptr && request_.facts->dataflow(old.name).may_keep_recovered_rows)
+    return "its target may have rows from before a recovery, whose records are lost";
   return needs_history ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_, request_.copied_table,
                                     request_.truncated_table},
                                    old, wanted)

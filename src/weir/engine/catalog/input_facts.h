@@ -32,8 +32,9 @@ struct TopicFacts {
 struct DataflowFacts {
   bool has_omissions = false;  // its state cannot be opened, or lacks rows that a rebuild might include
   bool has_failed_rows = false;
-  bool has_gap = false;  // one of its topics has lost records, or was replaced
-  bool has_read = true;  // it has a position in a topic
+  bool has_gap = false;                  // one of its topics has lost records, or was replaced
+  bool has_read = true;                  // it has a position in a topic
+  bool may_keep_recovered_rows = false;  // a connector sink that was resumed after a recovery with loss
   streams::TimestampUs watermark = streams::kNoTime;
 };
 

@@ -128,6 +128,13 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
   return facts;
 }
 
+bool may_keep_recovered_rows(const Recoveries& known, const ObjectEntry* entry) {
+  return entry != nullptr && entry->resume && std::ranges::any_of(known, [&](const Recovery& recovery) {
+           const int64_t began_us = recovery.began_at * 1000;
+           return !recovery.is_clean() && entry->history.built_us < began_us && began_us <= entry->resume->id;
+         });
+}
+
 std::map<uint64_t, SavedPositions> stopped_saved_versions(const DeploymentStatus& deployment) {
   std::map<uint64_t, SavedPositions> jobs;
   for (const ObjectEntry& saved : deployment.objects().file.saved) {
@@ -213,7 +220,11 @@ Task<void> record_compacted_records(EngineContext* context, ChangePlan* plan, cl
 
 Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deployment, const RemainingObjects* rest,
                                    const Names* defined, EditRequest edit, const Request* request) {
-  const auto dataflow_facts = [deployment](const std::string& name) { return facts_of_dataflow(*deployment, name); };
+  const auto dataflow_facts = [context, deployment](const std::string& name) {
+    DataflowFacts found = facts_of_dataflow(*deployment, name);
+    found.may_keep_recovered_rows = may_keep_recovered_rows(context->connectors.recoveries(), deployment->objects().entry(name));
+    return found;
+  };
   InputFacts facts{dataflow_facts, stopped_saved_versions(*deployment)};
   edit.facts = &facts;
   edit.has_versions = true;

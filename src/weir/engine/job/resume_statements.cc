@@ -8,6 +8,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/omitted_webhook.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/streams/source/topic_bounds.h"
 
@@ -131,6 +132,12 @@ Task<Result<void>> check_owner_of_resumed(ResumeContext context, const Objects* 
       fmt::format("cannot resume {} \"{}\": its owner lacks a required permission", name_of(entry->kind), entry->name));
 }
 
+// After a recovery, a connector sink compares its target at each start. Its status does not show a stop that is yet to come.
+bool may_stop_at_target(ResumeContext context, const ObjectEntry& entry) {
+  const DataflowDefinition* const dataflow = context.deployment.objects().dataflow(entry.name);
+  return !context.engine.connectors.recoveries().empty() && dataflow != nullptr && dataflow->connector() != nullptr;
+}
+
 // The objects of a job share their positions, so each choice needs a job of its own.
 void isolate_by_position(const std::map<std::string, streams::ResumePosition>& chosen, Objects& objects) {
   std::vector<streams::ResumePosition> done;
@@ -158,6 +165,12 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
     if (!keeps_state && statement->from)
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("\"{}\" has no stored offsets, so FROM does not apply", statement->name));
+    if (entry != nullptr && entry->kind == sql::ObjectKind::kAlert && entry->sql.contains(kOmittedWebhook)) {
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("cannot resume alert \"{}\": the arguments of its webhooks were not restored; load its file "
+                                 "again or use CREATE OR REPLACE ALERT, and then resume it",
+                                 entry->name));
+    }
     if (!keeps_state) continue;
     const ObjectEntry stored = *old;
     if (stored.has_dropped_input()) WEIR_CO_CHECK(co_await check_owner_of_resumed(context, &plan->next, &stored));
@@ -168,7 +181,7 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
     if (!gaps && !shows_details)
       co_return fail(gaps.error().sql_state(), fmt::format("cannot resume {}: the reason is visible to its owner", subject));
     if (!gaps) co_return fail(gaps.error().within("cannot resume " + subject));
-    if (!is_stopped && gaps->empty()) continue;
+    if (!is_stopped && gaps->empty() && !may_stop_at_target(context, stored)) continue;
     const int64_t now_us = context.engine.env.clock.wall_ms() * 1000;
     entry->resume = {std::max(now_us, stored.resume ? stored.resume->id + 1 : 1), statement->from};
     if (statement->from) chosen[stored.name] = *statement->from;

@@ -106,7 +106,8 @@ Task<Result<void>> JobLogCheck::check_released(client::Cluster& local, metadata:
   if (!done) co_return fail(ErrorCode::kUnavailable, "the logs of the SQL jobs are not yet read: " + failure_text(done.error()));
   if (owned.empty()) co_return done;
   co_return fail(ErrorCode::kUnavailable,
-                 "not yet released by its job, although the source has weir.sql.hold=true: " + abbreviated(owned));
+                 "not yet released by its job, although the source has weir.sql.hold=true: " + abbreviated(owned) +
+                     "; SHOW JOBS on the source lists the objects of each job, and the node that must run to release it");
 }
 
 }  // namespace weir::mirror

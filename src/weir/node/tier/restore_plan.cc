@@ -77,7 +77,7 @@ void warn_of_omitted_state(TierRestorePlan& plan) {
         fmt::format("secret and per-broker options must be set again: {}", fmt::join(saved.omitted_options, ", ")));
   for (const std::string& alert : plan.sql.webhook_alerts)
     warnings.push_back(
-        fmt::format("alert \"{}\" lacks the arguments of its webhooks, which can be secret; create it again", alert));
+        fmt::format("alert \"{}\" lacks the arguments of its webhooks, which can be secret; load it again before RESUME", alert));
 }
 
 // The original may have given IDs to schemas that it has not saved, and clients may have cached them.

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/omitted_webhook.h"
 #include "weir/engine/failover/catalog_state.h"
 #include "weir/engine/job/job_layout.h"
 #include "weir/sql/parser/lexer.h"
@@ -10,7 +11,7 @@
 namespace weir::node {
 namespace {
 
-constexpr std::string_view kOmittedWebhook = "(url => 'https://not-restored.invalid/'";
+using engine::kOmittedWebhook;
 
 std::string without_webhook_arguments(const std::string& statement) {
   const std::vector<sql::Token> tokens = sql::tokens_of(statement);
