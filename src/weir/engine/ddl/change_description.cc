@@ -90,7 +90,8 @@ void estimate_affected_rows(const DeploymentStatus& deployment, std::vector<Obje
   const Objects& objects = deployment.objects();
   for (ObjectChange& change : changes) {
     const DataflowDefinition* const sink = change.target.empty() ? nullptr : objects.dataflow(change.name);
-    if (sink == nullptr) continue;
+    // A resumed connector sink may have kept rows that its view lacks.
+    if (sink == nullptr || (sink->connector() != nullptr && objects.entry(change.name)->resume)) continue;
     const streams::PlanNode* step = sink->plan().get();
     while (step->kind == streams::PlanNode::Kind::kMap) step = step->inputs[0].get();
     const ObjectEntry* const view =
