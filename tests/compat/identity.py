@@ -32,12 +32,12 @@ def make_keys(path):
         json.dump(keys, file)
 
 
-def make_token(path, subject, seconds=600, audience=AUDIENCE, issuer=ISSUER):
+def make_token(path, subject, seconds=600, audience=AUDIENCE, issuer=ISSUER, **more_claims):
     """A token signed with the key from make_keys(path)."""
     with open(path, encoding="utf-8") as file:
         name = json.load(file)["keys"][0]["kid"]
     now = int(time.time())
-    claims = {"iss": issuer, "aud": audience, "sub": subject, "iat": now, "exp": now + seconds, "scope": "kafka"}
+    claims = {"iss": issuer, "aud": audience, "sub": subject, "iat": now, "exp": now + seconds, "scope": "kafka"} | more_claims
     text = ".".join(_text(json.dumps(part).encode()) for part in ({"alg": "RS256", "kid": name, "typ": "JWT"}, claims))
     return f"{text}.{_text(_openssl('dgst', '-sha256', '-sign', path + '.pem', input=text.encode()))}"
 

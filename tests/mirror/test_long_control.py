@@ -133,6 +133,21 @@ class ControlTest(MirrorTest):
         wait(lambda: (mirror.status()["acls"], skipped(mirror, "acl")), (2, []))
         self.assertIn("10.0.0.0/8", target.server.command("acl", "list"))
 
+    def test_roles(self):
+        """Fails if --groups excludes a role or its members, a revocation is not copied, or a role is reported as a user."""
+        source, target = self.start_weir(node_class=AuthenticatingNode), self.start_weir(node_class=AuthenticatingNode)
+        source.server.query("CREATE ROLE finance", "GRANT finance TO USER alice", "GRANT finance TO GROUP team")
+        source.server.command("acl", "allow", "Role:finance", "read", "topic", "billing.*")
+        mirror = self.create_mirror(source, target, "--acls", "--groups", "reports")
+
+        def may_read():
+            checks = (("acl", "check", user, "read", "topic", "billing.bills") for user in ("alice", "Group:team"))
+            return [target.server.command(*check).startswith("yes") for check in checks]
+
+        wait(lambda: (may_read(), skipped(mirror, "user")), ([True, True], ["User:alice"]))
+        source.server.query("REVOKE finance FROM USER alice")
+        wait(may_read, [False, True])
+
     def test_owner_of_a_node_that_requires_a_login(self):
         source, node = self.start_weir(), self.new_node(*SMALL_COORDINATORS, node_class=OwnedNode)
         node.require_login()

@@ -42,7 +42,7 @@ export class IdentityProvider {
       clients: this.clients,
       jwks: { keys: [{ ...this.#key.export({ format: 'jwk' }), kid: randomUUID() }] },
       cookies: { keys: ['test'] },
-      claims: { email: ['email', 'email_verified'], profile: ['preferred_username'] },
+      claims: { email: ['email', 'email_verified'], profile: ['preferred_username', 'groups'] },
       pkce: { required: () => true },
       ttl: { AccessToken: 3600, Grant: 3600, IdToken: 3600, Interaction: 3600, Session: 3600 },
       findAccount: (_, accountId) => ({ accountId, claims: () => this.user }),

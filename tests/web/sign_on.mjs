@@ -222,6 +222,27 @@ describe('single sign-on', () => {
     assert.equal(session.logout_url, undefined);
   });
 
+  // Fails if the groups of the ID token or of UserInfo are lost, outlive their login, or are cut to fit the cookie.
+  test('groups give roles', async () => {
+    await launch({ 'client.id': 'public', 'groups.claim': 'groups' });
+    const long_names = ['a', 'b', 'c', 'd'].map((letter) => letter.repeat(500));
+    for (const member of ['Role:payroll', 'Group:hr', ...long_names.map((name) => `Group:${name}`)])
+      await node.weir(['acl', 'allow', member, 'describe', 'group', '__weir_role.payroll']);
+    await node.weir(['acl', 'allow', 'Role:payroll', 'read', 'topic', 'salaries']);
+    const may_read = async () => {
+      const headers = { authorization: `Bearer ${(await sign_on()).token}` };
+      return (await fetch(`${node.url}/api/topics/salaries/records`, { headers })).ok;
+    };
+    provider.user = { ...kAlice, groups: ['hr', 'other'] };
+    await eventually(may_read, 'a group in UserInfo counts');
+    provider.user = kAlice;
+    assert.equal(await may_read(), false);
+    provider.edits = provider.id_token_with({ groups: ['hr'] });
+    assert.equal(await may_read(), true);
+    provider.edits = provider.id_token_with({ groups: long_names });
+    fails(await sign_on(), /^403 .*exceed 1800 bytes/);
+  });
+
   // Fails if an option is ignored, or unprotected requests are allowed.
   test('invalid options prevent startup', async () => {
     const serve = (option) =>

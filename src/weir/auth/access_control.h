@@ -12,6 +12,7 @@
 
 #include "weir/auth/credentials.h"
 #include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/runtime/task.h"
 
 namespace weir::auth {
@@ -22,6 +23,16 @@ struct Caller {
   Principal principal;
   std::string host;       // the client address, as matched by ACLs
   bool is_owner = false;  // the node itself or a client of the owner's socket; has all permissions
+
+  // Equal for callers that are not the owner and have the same principal, address and groups, on which permissions depend.
+  std::string cache_key() const {
+    std::string key;
+    const auto add = [&key](const std::string& part) { key.append(std::to_string(part.size())).append(1, ':').append(part); };
+    add(principal.text());
+    add(host);
+    for (const std::string& group : principal.groups) add(group);
+    return key;
+  }
 };
 
 // The user ID of all users who exist only at an identity provider.
@@ -42,6 +53,9 @@ class AccessControl {
   // `topic` may also name a view, table or alert. These are authorized like a topic of the same name.
   virtual bool is_allowed(const Caller& caller, Permission permission, std::string_view topic) const = 0;
   virtual bool is_allowed_on_cluster(const Caller& caller, Permission permission) const = 0;
+  virtual RoleDirectory roles_of(const Caller& /*caller*/) const { return {}; }
+  // Those of the groups of `principal` that are members of a role.
+  virtual std::vector<std::string> groups_with_roles(const Principal& /*principal*/) const { return {}; }
   // These record a login attempt over `protocol` ("SQL", "HTTP"), or a change, in the audit log. `error` is empty on success.
   virtual void audit_login(const Caller& caller, std::string_view protocol, bool succeeded) const = 0;
   virtual void audit_change(const Caller& caller, std::string action, std::string target, std::string error) const = 0;

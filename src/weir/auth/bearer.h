@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/auth/principal.h"
 #include "weir/auth/secret.h"
 #include "weir/base/error.h"
 #include "weir/base/time.h"
@@ -18,6 +19,9 @@ inline constexpr std::string_view kOauthBearer = "OAUTHBEARER";
 struct Bearer {
   std::string user;
   TimestampMs expires_at;  // expiry of the token
+  std::vector<std::string> groups = {};
+
+  Principal principal() const { return {.name = user, .groups = groups}; }
 };
 
 // Token validation settings. The comments give Kafka's option names after "sasl.oauthbearer.".
@@ -35,6 +39,7 @@ struct BearerRules {
   std::map<std::string, std::string, std::less<>> trust = {};
   Secret proxy_url = {};              // weir.outbound.proxy.url
   std::string proxy_exclusions = {};  // weir.outbound.proxy.exclude
+  std::string groups_claim = {};      // weir.oauthbearer.groups.claim; empty: none
 };
 
 // Validates the bearer tokens of a listener.

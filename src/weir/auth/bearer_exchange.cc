@@ -67,7 +67,7 @@ Result<ExchangeStep> BearerExchange::respond(const Result<Bearer>& checked) {
     return bearer_rejected(
         "Authentication failed: Client requested an authorization id that is different from the token's principal name");
   }
-  return ExchangeStep{.principal = Principal{.name = checked->user}, .expires_at = checked->expires_at};
+  return ExchangeStep{.principal = checked->principal(), .expires_at = checked->expires_at};
 }
 
 }  // namespace weir::auth

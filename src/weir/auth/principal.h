@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace weir::auth {
 
@@ -13,7 +14,8 @@ inline constexpr std::string_view kAnonymous = "ANONYMOUS";  // Kafka's name for
 struct Principal {
   std::string type{kUser};
   std::string name{kAnonymous};
-  bool by_token = false;  // authenticated with a delegation token, so it cannot create tokens
+  bool by_token = false;                 // authenticated with a delegation token, so it cannot create tokens
+  std::vector<std::string> groups = {};  // from the token of this login, sorted; they are not part of the identity
 
   std::string text() const { return type + ':' + name; }
   // The inverse of text().

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/auth/roles.h"
 #include "weir/protocol/create_acls.h"
 #include "weir/protocol/delete_acls.h"
 #include "weir/protocol/describe_acls.h"
@@ -64,6 +65,18 @@ Task<Result<void>> create_acls(Cluster& cluster, std::vector<AclBinding> rules, 
     if (result.error_code != ErrorCode::kNone) co_return fail(access_error(result.error_code, result.error_message));
   }
   co_return Result<void>();
+}
+
+Task<Result<std::vector<AclBinding>>> describe_memberships(Cluster& cluster, std::optional<std::string> principal,
+                                                           Patience patience) {
+  constexpr int8_t kGroupType = 3;
+  constexpr int8_t kLiteralPattern = 3;
+  constexpr int8_t kDescribeOperation = 8;
+  constexpr int8_t kAllowPermission = 3;
+  AclFilter filter{kGroupType, std::nullopt, kLiteralPattern, std::move(principal), "*", kDescribeOperation, kAllowPermission};
+  WEIR_CO_TRY(std::vector<AclBinding> acls, co_await describe_acls(cluster, std::move(filter), patience));
+  std::erase_if(acls, [](const AclBinding& acl) { return !acl.resource.starts_with(auth::kRoleGroupPrefix); });
+  co_return acls;
 }
 
 Task<Result<std::vector<AclBinding>>> delete_acls(Cluster& cluster, std::vector<AclFilter> filters, Patience patience) {

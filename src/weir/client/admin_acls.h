@@ -40,6 +40,9 @@ struct AclFilter {
 
 // The result is sorted.
 Task<Result<std::vector<AclBinding>>> describe_acls(Cluster& cluster, AclFilter filter, Patience patience);
+// The ACLs that may define a role or a membership (auth/roles.h), optionally only those of one principal.
+Task<Result<std::vector<AclBinding>>> describe_memberships(Cluster& cluster, std::optional<std::string> principal,
+                                                           Patience patience);
 // Creating an existing ACL has no effect. After an error, some of the ACLs may have been created.
 Task<Result<void>> create_acls(Cluster& cluster, std::vector<AclBinding> rules, Patience patience);
 // Returns the deleted ACLs.

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "weir/auth/principal.h"
 #include "weir/auth/scram.h"
+#include "weir/client/admin_acls.h"
 #include "weir/protocol/alter_user_scram_credentials.h"
 #include "weir/protocol/describe_user_scram_credentials.h"
 
@@ -32,6 +34,20 @@ Task<Result<std::optional<int32_t>>> alter_users(Cluster& cluster, AlterUserScra
     if (result.weir_tokens_left >= 0) tokens_left = result.weir_tokens_left;
   }
   co_return tokens_left;
+}
+
+Task<Result<void>> remove_from_roles(Cluster& cluster, std::string principal, Patience patience) {
+  const Result<std::vector<AclBinding>> memberships = co_await describe_memberships(cluster, std::move(principal), patience);
+  if (!memberships && memberships.error().code() == ErrorCode::kSecurityDisabled) co_return Result<void>();
+  if (!memberships) co_return fail(memberships.error());
+  if (memberships->empty()) co_return Result<void>();
+  std::vector<AclFilter> filters;
+  for (const AclBinding& acl : *memberships)
+    filters.push_back(
+        {acl.resource_type, acl.resource, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission});
+  const Result<std::vector<AclBinding>> deleted = co_await delete_acls(cluster, std::move(filters), patience);
+  if (!deleted) co_return fail(deleted.error());
+  co_return Result<void>();
 }
 
 }  // namespace
@@ -78,7 +94,10 @@ Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string 
   co_return tokens_left;
 }
 
+// The credentials go last, so that a failed call can be repeated.
 Task<Result<void>> remove_user(Cluster& cluster, User user, Patience patience) {
+  const auth::Principal principal{.name = user.name};
+  WEIR_CO_CHECK(co_await remove_from_roles(cluster, principal.text(), patience));
   for (const ScramKind& kind : kScramKinds) {
     if (std::ranges::find(user.mechanisms, auth::scram_name(kind.hash)) == user.mechanisms.end()) continue;
     AlterUserScramCredentialsRequest request;

@@ -24,6 +24,7 @@ Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience);
 // not expire tokens.
 Task<Result<std::optional<int32_t>>> set_password(Cluster& cluster, std::string user, auth::Secret password, Patience patience,
                                                   bool expire_tokens = false);
+// Also removes the user from all roles, so that a later user of the same name does not inherit them.
 Task<Result<void>> remove_user(Cluster& cluster, User user, Patience patience);
 
 }  // namespace weir::client

@@ -51,9 +51,8 @@ Task<http::Response> UserContextCache::handle_as(auth::Caller caller, http::Requ
   co_return response;
 }
 
-// The key includes the client address, because ACLs can depend on it.
 std::shared_ptr<UserContextCache::Entry> UserContextCache::entry_for(const auth::Caller& caller) {
-  const std::string key = caller.principal.text() + '\n' + caller.host;
+  const std::string key = caller.cache_key();
   const auto found = contexts_.find(key);
   if (found != contexts_.end()) return found->second;
   const auto is_idle = [](const auto& one) { return one.second->active_requests == 0; };

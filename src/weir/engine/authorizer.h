@@ -32,6 +32,7 @@ class Authorizer {
   virtual runtime::Task<std::optional<Uuid>> user_id(auth::Principal user) = 0;
   // Whether the caller may alter the cluster, and therefore manage the permissions of other users.
   virtual runtime::Task<bool> may_alter_cluster(auth::Caller caller) = 0;
+  virtual runtime::Task<auth::RoleDirectory> roles_of(auth::Caller /*caller*/) { co_return auth::RoleDirectory(); }
   // Increases whenever one of these results may change; nullopt if that is unknown. Any thread may call it.
   virtual std::optional<uint64_t> version() const { return std::nullopt; }
 };

@@ -103,9 +103,8 @@ Task<void> Server::maintain(Server* server) {
 
 Task<void> Server::close_publisher(std::shared_ptr<Publisher> publisher) { co_await publisher->close(); }
 
-// The key includes the client address, because ACLs can depend on it.
 std::shared_ptr<Publisher> Server::publisher_for(const auth::Caller& caller) {
-  CachedPublisher& cached = publishers_[caller.is_owner ? "" : caller.principal.text() + '\n' + caller.host];
+  CachedPublisher& cached = publishers_[caller.is_owner ? "" : caller.cache_key()];
   if (cached.publisher == nullptr)
     cached.publisher = std::make_shared<Publisher>(environment_, mapping_, backend_.access_for(caller));
   cached.last_used = environment_.executor.now();

@@ -22,6 +22,7 @@ struct OidcSettings {
   bool logs_out = false;  // logging out also ends the session at the provider
   tls::Settings trust;
   http::OutboundProxy proxy;
+  std::string groups_claim = {};  // empty: none
 };
 
 // True for an https URL, or an http URL on loopback, without credentials or a fragment.

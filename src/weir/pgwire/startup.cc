@@ -135,6 +135,7 @@ Task<Result<void>> Startup::identify_client(std::string* user) {
     }
     if (!is_owner_socket_) WEIR_CO_CHECK(co_await authenticate(access_control, user));
     caller.principal.name = *user;
+    caller.principal.groups = std::move(groups_);
     start_.is_authenticated = true;
     start_.is_superuser = is_owner_socket_ || access_control->is_allowed_on_cluster(caller, auth::Permission::kAlter);
   }
@@ -221,6 +222,7 @@ Task<Result<bool>> Startup::authenticate_token(auth::BearerTokenValidator* provi
   auto bearer = co_await auth::check_token(*provider, token, server_.environment_.clock.wall_ms());
   if (!bearer) co_return false;
   *user = std::move(bearer->user);
+  groups_ = std::move(bearer->groups);
   co_return true;
 }
 

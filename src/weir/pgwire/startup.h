@@ -55,6 +55,7 @@ class Startup {
   MessageWriter& out_;
   const bool is_owner_socket_;
   bool is_unauthenticated_ = true;
+  std::vector<std::string> groups_;                // of the token
   std::optional<auth::CredentialRef> credential_;  // nullopt if no password was checked
   SessionStart start_;
   runtime::FairSemaphore::Permit session_permit_;

@@ -90,6 +90,7 @@ void AclIndex::add(const metadata::Acl& acl) {
   const auto grant = static_cast<int8_t>(allows ? acl.operation : -acl.operation);
   change(acls_of(acl).types[acl.resource_type], acl, grant, true);
   change(for_any_principal_.types[acl.resource_type], acl, grant, true);
+  memberships_.add(acl);
   ++size_;
 }
 
@@ -98,6 +99,7 @@ void AclIndex::remove(const metadata::Acl& acl) {
   const auto grant = static_cast<int8_t>(allows ? acl.operation : -acl.operation);
   change(acls_of(acl).types[acl.resource_type], acl, grant, false);
   change(for_any_principal_.types[acl.resource_type], acl, grant, false);
+  memberships_.remove(acl);
   --size_;
 }
 
@@ -106,33 +108,38 @@ void AclIndex::clear() {
   for_one_host_.clear();
   for_ranges_.clear();
   for_any_principal_ = Acls();
+  memberships_ = Memberships();
   size_ = 0;
 }
 
 // Visits each set of ACLs that applies to the caller.
 template <typename Visit>
-void AclIndex::visit(std::string_view principal, std::string_view host, const Visit& each) const {
-  const auto both = [&](const ByText<Acls>& table) {
-    for (const std::string_view candidate : {principal, kWildcardPrincipal}) {
+void AclIndex::visit(std::string_view principal, std::string_view host, Groups groups, const Visit& each) const {
+  const auto visit_table = [&](const ByText<Acls>& table) {
+    const auto visit_principal = [&](std::string_view candidate) {
       const auto found = table.find(candidate);
       if (found != table.end()) each(found->second);
-    }
+    };
+    visit_principal(principal);
+    visit_principal(kWildcardPrincipal);
+    memberships_.visit(principal, groups, visit_principal);
   };
-  both(for_any_host_);
+  visit_table(for_any_host_);
   if (const auto address = for_ranges_.empty() ? std::nullopt : metadata::parse_acl_address(host)) {
     for (const auto& [bits, networks] : for_ranges_) {
       const auto network = networks.find(metadata::network_of(*address, bits));
-      if (network != networks.end()) both(network->second);
+      if (network != networks.end()) visit_table(network->second);
     }
   }
   if (for_one_host_.empty()) return;
   const auto found = for_one_host_.find(host);
-  if (found != for_one_host_.end()) both(found->second);
+  if (found != for_one_host_.end()) visit_table(found->second);
 }
 
-Permissions AclIndex::permissions(std::string_view principal, std::string_view host, const Resource& resource) const {
+Permissions AclIndex::permissions(std::string_view principal, std::string_view host, const Resource& resource,
+                                  Groups groups) const {
   Permissions result;
-  visit(principal, host,
+  visit(principal, host, groups,
         [&](const Acls& rules) { rules.types[static_cast<size_t>(resource.type)].collect(resource.name, result); });
   return result;
 }
@@ -143,14 +150,15 @@ bool AclIndex::has_acl_for(const Resource& resource) const {
   return found.has_acl;
 }
 
-bool AclIndex::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const {
+bool AclIndex::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
+                          Groups groups) const {
   bool found = false;
   const auto allows = [&](const Grants& grants, std::string_view name, bool prefix) {
     Permissions permissions{.allowed = grants.allowed};
     if (found || !permissions.may(operation)) return;
     // Only a denial of the same name, of a prefix of it, or of "*" cancels the ACL. A denial of a subset does not.
     Permissions denials;
-    visit(principal, host, [&](const Acls& rules) {
+    visit(principal, host, groups, [&](const Acls& rules) {
       const Names& names = rules.types[static_cast<size_t>(type)];
       if (!prefix) return names.collect(name, denials);
       for (const auto& [length, count] : names.prefix_lengths) {
@@ -163,7 +171,7 @@ bool AclIndex::may_on_any(std::string_view principal, std::string_view host, Ope
     denials.allowed = permissions.allowed;
     found = denials.may(operation);
   };
-  visit(principal, host, [&](const Acls& rules) {
+  visit(principal, host, groups, [&](const Acls& rules) {
     const Names& names = rules.types[static_cast<size_t>(type)];
     for (const auto& [name, grants] : names.literal) allows(grants, name, false);
     for (const auto& [name, grants] : names.prefixed) allows(grants, name, true);

@@ -1,6 +1,7 @@
 // An index of the cluster's ACLs. An authorization check takes a few hash lookups, regardless of the number of ACLs.
 //
-// ACLs are keyed by principal and host, then by resource name: the literal name, "*", and each prefix length in use.
+// ACLs are keyed by principal and host, then by resource name: the literal name, "*", and each prefix length in use. The ACLs of
+// a caller's roles count as its own.
 //
 // Owner: Authorizer.
 //
@@ -13,11 +14,11 @@
 #include <map>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "weir/metadata/image.h"
+#include "weir/security/memberships.h"
 #include "weir/security/operation.h"
 
 namespace weir::security {
@@ -38,22 +39,17 @@ class AclIndex {
   void clear();
 
   // `principal` has the form "User:alice"; `host` is the client's IP address.
-  Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource) const;
+  Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource, Groups groups = {}) const;
   // Whether an ACL of any principal matches the resource.
   bool has_acl_for(const Resource& resource) const;
   // Whether `principal` may perform `operation` on at least one resource of `type`. This requires an ALLOW ACL whose resources
   // are not all covered by a DENY ACL.
-  bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const;
+  bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
+                  Groups groups = {}) const;
+  const Memberships& memberships() const { return memberships_; }
   size_t size() const { return size_; }
 
  private:
-  struct Hasher {
-    using is_transparent = void;
-    size_t operator()(std::string_view text) const { return std::hash<std::string_view>()(text); }
-  };
-  template <typename Value>
-  using ByText = std::unordered_map<std::string, Value, Hasher, std::equal_to<>>;
-
   // The operations allowed and denied for one resource name.
   struct Grants {
     uint32_t allowed = 0;
@@ -79,12 +75,13 @@ class AclIndex {
   Acls& acls_of(const metadata::Acl& acl);
   static void change(Names& names, const metadata::Acl& acl, int8_t grant, bool adds);
   template <typename Visit>
-  void visit(std::string_view principal, std::string_view host, const Visit& each) const;
+  void visit(std::string_view principal, std::string_view host, Groups groups, const Visit& each) const;
 
   ByText<Acls> for_any_host_;                          // by principal
   ByText<ByText<Acls>> for_one_host_;                  // by host, then principal; rare
   std::map<size_t, ByText<ByText<Acls>>> for_ranges_;  // by prefix length, network, then principal
   Acls for_any_principal_;                             // all ACLs, ignoring principal and host
+  Memberships memberships_;
   size_t size_ = 0;
 };
 

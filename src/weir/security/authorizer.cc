@@ -34,30 +34,32 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
   return options;
 }
 
-bool Authorizer::may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const {
+bool Authorizer::may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource,
+                     Groups groups) const {
   if (!options_.is_enabled || options_.super_users.contains(principal)) return true;
   const bool is_sql_group = resource.type == ResourceType::kGroup && resource.name == kSqlGroup;
   if (is_sql_group || (resource.type == ResourceType::kTopic && is_sql_state_topic(resource.name))) {
-    if (may(principal, host, Operation::kClusterAction, kCluster)) return true;
+    if (may(principal, host, Operation::kClusterAction, kCluster, groups)) return true;
     if (operation != Operation::kDescribe && operation != Operation::kDescribeConfigs) return false;
-    if (is_sql_group) return may(principal, host, operation, kCluster);  // its assignment names all SQL objects
+    if (is_sql_group) return may(principal, host, operation, kCluster, groups);  // its assignment names all SQL objects
   }
-  const Permissions permissions = index_.permissions(principal, host, resource);
+  const Permissions permissions = index_.permissions(principal, host, resource, groups);
   if (permissions.may(operation)) return true;
   return allows_without_acl() && !index_.has_acl_for(resource);
 }
 
-bool Authorizer::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const {
+bool Authorizer::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
+                            Groups groups) const {
   if (!options_.is_enabled || allows_without_acl() || options_.super_users.contains(principal)) return true;
-  return index_.may_on_any(principal, host, operation, type);
+  return index_.may_on_any(principal, host, operation, type, groups);
 }
 
-int32_t Authorizer::operations(std::string_view principal, std::string_view host, const Resource& resource) const {
+int32_t Authorizer::operations(std::string_view principal, std::string_view host, const Resource& resource, Groups groups) const {
   uint32_t allowed = 0;
   for (int8_t number = kOperationMin; number <= kOperationMax; ++number) {
     const uint32_t bit = 1U << static_cast<unsigned>(number);
     if ((operations_of(resource.type) & bit) == 0) continue;
-    if (may(principal, host, static_cast<Operation>(number), resource)) allowed |= bit;
+    if (may(principal, host, static_cast<Operation>(number), resource, groups)) allowed |= bit;
   }
   return static_cast<int32_t>(allowed);
 }

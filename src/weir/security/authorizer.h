@@ -32,18 +32,20 @@ class Authorizer final : public metadata::MetadataSubscriber {
 
   bool is_enabled() const { return options_.is_enabled; }
   // `principal` has the form "User:alice"; `host` is the client's IP address.
-  bool may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const;
+  bool may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource,
+           Groups groups = {}) const;
   // Whether `operation` is allowed on at least one resource of `type`.
-  bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type) const;
+  bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
+                  Groups groups = {}) const;
   // The authorized operations among those valid for the resource type, as bits 1 << operation.
-  int32_t operations(std::string_view principal, std::string_view host, const Resource& resource) const;
+  int32_t operations(std::string_view principal, std::string_view host, const Resource& resource, Groups groups = {}) const;
+  const Memberships& memberships() const { return index_.memberships(); }
+  // The option applies only after the ACLs are loaded; before that, every resource would appear to have no ACLs.
+  bool allows_without_acl() const { return options_.allows_without_acl && image_ != nullptr; }
 
   runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
  private:
-  // The option applies only after the ACLs are loaded; before that, every resource would appear to have no ACLs.
-  bool allows_without_acl() const { return options_.allows_without_acl && image_ != nullptr; }
-
   AuthorizerOptions options_;
   AclIndex index_;
   metadata::ImageRef image_;  // the image that the index reflects

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <span>
 
 #include <fmt/format.h>
 
@@ -139,6 +140,24 @@ Result<std::vector<SigningKey>> parse_signing_keys(std::string_view text) {
   return keys;
 }
 
+Result<std::vector<std::string>> groups_in_claims(const JsonValue& claims, std::string_view claim) {
+  std::vector<std::string> groups;
+  const JsonValue* const found = claim.empty() ? nullptr : claims.field(claim);
+  if (found == nullptr || found->is_null()) return groups;
+  const std::span<const JsonValue> items =
+      found->kind == JsonValue::Kind::kArray ? std::span<const JsonValue>(found->items) : std::span<const JsonValue>(found, 1);
+  if (items.size() > kGroupsMax) return invalid_token(fmt::format("has more than {} groups ({})", kGroupsMax, claim));
+  for (const JsonValue& item : items) {
+    if (item.kind != JsonValue::Kind::kText) return invalid_token(fmt::format("has a group that is not a string ({})", claim));
+    if (item.text.size() > kGroupBytesMax || std::ranges::any_of(item.text, [](unsigned char c) { return c < ' '; }))
+      return invalid_token(fmt::format("has a group with control characters or more than {} bytes ({})", kGroupBytesMax, claim));
+    groups.push_back(item.text);
+  }
+  std::ranges::sort(groups);
+  groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
+  return groups;
+}
+
 Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<SigningKey>& keys, const auth::BearerRules& rules,
                                TimestampMs now) {
   WEIR_TRY(const TokenParts parts, parts_of_token(token));
@@ -152,7 +171,8 @@ Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<Signing
     return invalid_token("has a scope that is not a string or an array of strings");
   const std::string_view user = text_in(parts.claims, rules.user_claim);
   if (user.empty() || user == "*") return invalid_token(fmt::format("has no valid user name ({})", rules.user_claim));
-  return auth::Bearer{.user = std::string(user), .expires_at = end};
+  WEIR_TRY(std::vector<std::string> groups, groups_in_claims(parts.claims, rules.groups_claim));
+  return auth::Bearer{.user = std::string(user), .expires_at = end, .groups = std::move(groups)};
 }
 
 }  // namespace weir::security

@@ -8,6 +8,7 @@
 
 #include "weir/auth/bearer.h"
 #include "weir/auth/signature.h"
+#include "weir/codec/json.h"
 
 namespace weir::security {
 
@@ -18,6 +19,13 @@ struct SigningKey {
 
 // Parses a JWK set, skipping encryption keys and unsupported key types. Errors: kInvalidArgument if it has no usable key.
 Result<std::vector<SigningKey>> parse_signing_keys(std::string_view text);
+
+inline constexpr size_t kGroupsMax = 500;
+inline constexpr size_t kGroupBytesMax = 512;
+
+// The sorted groups in `claim`, a string or an array of strings; none if it is unnamed, missing or null. An invalid claim fails
+// the login, because omitting a group could omit a denial. Errors: kSaslAuthenticationFailed.
+Result<std::vector<std::string>> groups_in_claims(const codec::JsonValue& claims, std::string_view claim);
 
 // Validates a token. Errors: kSaslAuthenticationFailed, with a log message that reveals no part of the token; kNotFound if the
 // signing key is not in `keys`.

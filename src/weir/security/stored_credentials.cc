@@ -1,5 +1,6 @@
 #include "weir/security/stored_credentials.h"
 
+#include "weir/auth/roles.h"
 #include "weir/base/text.h"
 #include "weir/metadata/controller/tokens.h"
 
@@ -38,7 +39,9 @@ std::optional<auth::TokenLogin> ImageCredentials::token(std::string_view id) con
   if (token_key_.empty()) return std::nullopt;
   const metadata::DelegationToken* const found = image_.delegation_tokens.find(id);
   if (found == nullptr) return std::nullopt;
-  return auth::TokenLogin{.owner = auth::Principal::parse(found->owner),
+  auth::Principal owner = auth::Principal::parse(found->owner);
+  if (owner.type == auth::kRole) return std::nullopt;  // Apache Kafka and earlier releases issue such tokens
+  return auth::TokenLogin{.owner = std::move(owner),
                           .password = auth::Secret(base64_encode(metadata::token_hmac(token_key_, id))),
                           .expires_at = std::min(found->expiry_ms, found->max_ms)};
 }

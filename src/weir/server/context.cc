@@ -42,7 +42,8 @@ Result<replication::PartitionRef> HandlerContext::appended_to(replication::Parti
 
 bool HandlerContext::may(security::Operation operation, const security::Resource& resource) const {
   const Session& session = *request_.session;
-  if (session.is_this_node || services_.authorizer.may(session.principal, session.peer->host, operation, resource)) return true;
+  if (session.is_this_node) return true;
+  if (services_.authorizer.may(session.principal, session.peer->host, operation, resource, session.groups)) return true;
   has_denial_ = true;
   if (services_.audit.is_enabled()) refusal_ = {operation, resource.type, std::string(resource.name)};
   return false;
@@ -50,13 +51,14 @@ bool HandlerContext::may(security::Operation operation, const security::Resource
 
 bool HandlerContext::may_on_any(security::Operation operation, security::ResourceType type) const {
   const Session& session = *request_.session;
-  return session.is_this_node || services_.authorizer.may_on_any(session.principal, session.peer->host, operation, type);
+  if (session.is_this_node) return true;
+  return services_.authorizer.may_on_any(session.principal, session.peer->host, operation, type, session.groups);
 }
 
 int32_t HandlerContext::operations(const security::Resource& resource) const {
   const Session& session = *request_.session;
   if (session.is_this_node) return static_cast<int32_t>(security::operations_of(resource.type));
-  return services_.authorizer.operations(session.principal, session.peer->host, resource);
+  return services_.authorizer.operations(session.principal, session.peer->host, resource, session.groups);
 }
 
 const metadata::Endpoint* HandlerContext::endpoint_of(const metadata::Broker* broker) const {

@@ -100,8 +100,8 @@ class [[nodiscard]] ChargedStart {
 std::shared_ptr<UserPace> pace_of(Services& services, Session& session) {
   if (session.is_this_node || (session.login != nullptr && !session.login->is_authenticated())) return nullptr;
   if (!session.pace) {
-    const bool is_node =
-        services.authorizer.may(session.principal, session.peer->host, security::Operation::kClusterAction, security::kCluster);
+    const bool is_node = services.authorizer.may(session.principal, session.peer->host, security::Operation::kClusterAction,
+                                                 security::kCluster, session.groups);
     session.pace = is_node ? nullptr : services.paces.of(session.principal, services.environment.executor.now());
   }
   return *session.pace;

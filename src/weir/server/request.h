@@ -36,6 +36,7 @@ struct Session {
   std::unique_ptr<Login> login;             // where clients are asked who they are
   std::string user{auth::kAnonymous};       // whom quotas for users are set for
   std::string principal = auth::Principal().text();  // whom access rules are for
+  std::vector<std::string> groups = {};     // from the token of the latest login
   bool by_token = false;                    // logged in with a delegation token
   bool is_this_node = false;                // a part of this process or another node of the cluster, which may everything
   bool is_assigning = false;                // a classic group's leader, between its JoinGroup and its SyncGroup
@@ -48,6 +49,7 @@ struct Session {
 // Who logs in again is the same one, and what he has under way goes on.
 inline void log_in(Session& session, const auth::Principal& who) {
   session.by_token = who.by_token;
+  session.groups = who.groups;
   if (session.principal == who.text()) return;
   session.user = who.name;
   session.principal = who.text();

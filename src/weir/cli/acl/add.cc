@@ -1,6 +1,8 @@
 // weir acl allow, weir acl deny.
 #include <fmt/format.h>
 
+#include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
@@ -21,7 +23,7 @@ constexpr std::string_view kAclAllowPage = R"(weir acl allow: grant a permission
 
 usage: weir acl allow USER OPERATION[,OPERATION...] TYPE NAME [options]
 
-  USER                        user name; '*' matches all users
+  USER                        user name; '*' matches all users; Role:NAME matches the members of a role
   OPERATION                   read, write, create, delete, alter, describe, all...
   TYPE                        topic, group, transactional-id, cluster (takes no name), user, delegation-token
   NAME                        resource name; 'orders.*' matches the prefix "orders."; '*' matches all names
@@ -35,6 +37,7 @@ The read, write, alter and delete permissions imply describe.
 examples
   weir acl allow alice read topic 'orders.*'
   weir acl allow alice read group reports
+  weir acl allow Role:finance read group 'billing.*'
 )";
 
 constexpr std::string_view kAclDenyPage = R"(weir acl deny: deny a permission to a user, overriding any allow rule
@@ -63,6 +66,13 @@ Task<Result<void>> add_access_rules(ClientContext& context, AclAddArgs args) {
   for (const client::AclBinding& rule : rules) fmt::print("{}\n", args.cluster.json ? json_of(rule) : text_of(rule));
   if (const std::string why = why_unmatchable(rules.front()); !why.empty())
     command::report_warning(fmt::format("the ACL was added, but can never match: {}", why));
+  const auth::Principal grantee = auth::Principal::parse(rules.front().principal);
+  if (grantee.type != auth::kRole) co_return Result<void>();
+  const Result<security::Memberships> memberships = co_await read_memberships(context.cluster, context.patience());
+  const bool defines_role = rules.front().resource.starts_with(auth::kRoleGroupPrefix);
+  if (memberships && !defines_role && roles_held_by(*memberships, rules.front().principal).empty())
+    command::report_warning(
+        fmt::format("the ACL was added, but role \"{}\" does not exist; use CREATE ROLE in SQL", grantee.name));
   co_return Result<void>();
 }
 

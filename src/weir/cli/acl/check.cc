@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/base/weir_topics.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/codec/json_writer.h"
@@ -34,6 +36,8 @@ usage: weir acl check USER OPERATION TYPE NAME [options]
   {connection options}
   --json                      print one JSON object
 
+USER can also be Role:NAME or Group:NAME. The roles of USER count, except those that a user has through a token's groups.
+
 examples
   weir acl check alice write topic invoices
   weir acl check alice create cluster
@@ -51,8 +55,11 @@ struct Verdict {
   std::vector<AclBinding> host_rules;  // without --host: those that can reverse the verdict for some addresses
 };
 
-bool applies_to_user(const AclBinding& rule, const AclBinding& request) {
-  return rule.principal == request.principal || rule.principal == security::kWildcardPrincipal;
+// A group has permissions only through its roles.
+bool applies_to_user(const AclBinding& rule, const AclBinding& request, const std::vector<std::string>& roles) {
+  const auth::Principal grantee = auth::Principal::parse(rule.principal);
+  if (grantee.type == auth::kRole && std::ranges::binary_search(roles, grantee.name)) return true;
+  return (rule.principal == request.principal && grantee.type != auth::kGroup) || rule.principal == security::kWildcardPrincipal;
 }
 
 // Returns whether `rule` on its own allows or denies the requested operation.
@@ -94,10 +101,12 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& req
   }
   if (!rules) co_return fail(rules.error());
   if (const auto above = co_await verdict_without_rules(context, request.principal, !rules->empty())) co_return *above;
+  WEIR_CO_TRY(const security::Memberships memberships, co_await read_memberships(context.cluster, context.patience()));
+  const std::vector<std::string> roles = roles_held_by(memberships, request.principal);
   Verdict verdict{.is_allowed = false, .why = "no rule allows it", .rule = std::nullopt};
   std::vector<AclBinding> host_rules;
   for (const AclBinding& rule : *rules) {
-    if (!applies_to_user(rule, request) || !decides(rule, request)) continue;
+    if (!applies_to_user(rule, request, roles) || !decides(rule, request)) continue;
     if (metadata::acl_host_matches(rule.host, request.host)) {
       verdict = {.is_allowed = rule.permission == static_cast<int8_t>(Permission::kAllow), .why = "by the rule", .rule = rule};
       if (!verdict.is_allowed) co_return verdict;
@@ -165,7 +174,8 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   if (verdict.rule) fmt::print(" \"{}\"", text_of(*verdict.rule));
   fmt::print("{}\n", verdict.host_rules.empty() ? "" : ", but these rules apply to some addresses; check one with --host");
   for (const AclBinding& rule : verdict.host_rules) fmt::print("  {}\n", text_of(rule));
-  if (!verdict.is_allowed && !verdict.rule && !is_for_nodes) fmt::print("to allow it, run: {}\n", command_for("allow", request));
+  const bool can_be_allowed = !is_for_nodes && auth::Principal::parse(request.principal).type != auth::kGroup;
+  if (!verdict.is_allowed && !verdict.rule && can_be_allowed) fmt::print("to allow it, run: {}\n", command_for("allow", request));
   co_return Result<void>();
 }
 

@@ -1,10 +1,14 @@
 // weir acl list.
 #include <fmt/format.h>
 
+#include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
+#include "weir/command/missing_permission.h"
 #include "weir/command/table.h"
+#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
@@ -24,8 +28,9 @@ usage: weir acl list [USER] [options]
   {connection options}
   --json                      print one JSON object per line
 
-example
+examples
   weir acl list alice
+  weir acl list Role:finance
 )";
 
 struct AclListArgs {
@@ -48,7 +53,15 @@ Task<Result<void>> list_access_rules(ClientContext& context, AclListArgs args) {
     table.add({std::move(fields.permission), std::move(fields.user), std::move(fields.operation), std::move(fields.resource),
                fields.host.empty() ? "anywhere" : std::move(fields.host)});
   }
-  if (!args.cluster.json) table.print();
+  if (args.cluster.json) co_return Result<void>();
+  table.print();
+  const std::string principal = to_principal(args.user);
+  if (args.user.empty() || auth::Principal::parse(principal).type == auth::kRole) co_return Result<void>();
+  WEIR_CO_TRY(const security::Memberships memberships, co_await read_memberships(context.cluster, context.patience()));
+  for (const std::string& role : roles_held_by(memberships, principal)) {
+    const std::string name = command::printable(role);
+    fmt::print("the ACLs of role {} also apply: weir acl list {}\n", name, command::shell_quoted("Role:" + name));
+  }
   co_return Result<void>();
 }
 

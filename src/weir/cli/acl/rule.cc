@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/base/ip_address.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/missing_permission.h"
@@ -22,6 +24,10 @@ using security::ResourceType;
 namespace {
 
 constexpr std::string_view kUserKind = "User:";
+
+metadata::Acl stored_form_of(const AclBinding& rule) {
+  return {rule.resource_type, rule.resource, rule.pattern_type, rule.principal, rule.host, rule.operation, rule.permission};
+}
 
 // "orders.*" is a prefixed pattern. "*" alone is Kafka's literal wildcard.
 void set_name(AclBinding& rule, std::string_view name) {
@@ -113,7 +119,21 @@ bool is_client_address(std::string_view host) {
   return normalize_address(host.contains(':') ? host.substr(0, host.find('%')) : host).has_value();
 }
 
+runtime::Task<Result<security::Memberships>> read_memberships(client::Cluster& cluster, client::Patience patience) {
+  WEIR_CO_TRY(const std::vector<AclBinding> rules, co_await client::describe_memberships(cluster, std::nullopt, patience));
+  security::Memberships memberships;
+  for (const AclBinding& rule : rules) memberships.add(stored_form_of(rule));
+  co_return memberships;
+}
+
+std::vector<std::string> roles_held_by(const security::Memberships& memberships, const std::string& principal) {
+  const auth::Principal member = auth::Principal::parse(principal);
+  return memberships.roles_of(principal, security::Groups(&member.name, member.type == auth::kGroup ? 1 : 0));
+}
+
 std::string why_unmatchable(const AclBinding& rule) {
+  const metadata::Acl acl = stored_form_of(rule);
+  if (!security::role_conferred_by(acl).empty()) return {};
   if (!rule.principal.starts_with(kUserKind) && !rule.principal.starts_with("Role:"))
     return fmt::format("\"{}\" is not a valid principal; use User:NAME", rule.principal);
   if (rule.host == security::kWildcard || is_client_address(rule.host) || metadata::parse_acl_range(rule.host)) return {};

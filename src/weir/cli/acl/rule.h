@@ -6,6 +6,7 @@
 
 #include "weir/client/admin_acls.h"
 #include "weir/command/option_list.h"
+#include "weir/security/memberships.h"
 #include "weir/security/operation.h"
 
 namespace weir::cli {
@@ -27,6 +28,11 @@ struct RuleArgs {
 bool is_client_address(std::string_view host);
 // Returns why no client can match the principal or host of `rule`, or "" if one can.
 std::string why_unmatchable(const client::AclBinding& rule);
+
+// The cluster's roles. Errors: those of client::describe_acls().
+runtime::Task<Result<security::Memberships>> read_memberships(client::Cluster& cluster, client::Patience patience);
+// The names of the roles of a user, a group or a role.
+std::vector<std::string> roles_held_by(const security::Memberships& memberships, const std::string& principal);
 
 // Converts "alice" to "User:alice". A name that has a principal type is unchanged.
 std::string to_principal(const std::string& user);

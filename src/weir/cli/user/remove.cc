@@ -29,6 +29,7 @@ usage: weir user remove NAME [options]
 
 The user's connections are closed and delegation tokens expire within a second. Views, alerts and sinks owned by the
 user are paused until they are transferred to another user with the SQL statement REASSIGN OWNED BY alice TO bob.
+The user is removed from all roles, but keeps all other ACLs.
 
 example
   weir user remove alice

@@ -22,7 +22,7 @@ constexpr std::string_view kNoBody[] = {""};
 constexpr size_t kLoginBytesMax = 64 << 10;  // a token is longer than a password
 constexpr std::string_view kAuditService = "HTTP";
 constexpr std::string_view kAuditSignOn = "OIDC";
-constexpr ptrdiff_t kJwtDots = 2;  // a JWT has three parts; a ticket with its key has four
+constexpr ptrdiff_t kJwtDots = 2;  // a JWT has three parts; a ticket with its key has four or five
 
 bool is_from_console(const http::Request& request) { return request.field(kKeyField) != nullptr; }
 
@@ -251,8 +251,8 @@ AuthHandler::Identity AuthHandler::identity_from_token(auth::Caller caller, std:
 Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string password, const http::Request* request) {
   Result<auth::Principal> known = fail(ErrorCode::kSaslAuthenticationFailed);
   if (auth::is_token_login(access_control_, user)) {
-    auto bearer = co_await auth::check_token(*access_control_.provider(), password, env_.clock.wall_ms());
-    known = bearer ? Result<auth::Principal>(auth::Principal{.name = std::move(bearer->user)}) : fail(bearer.error());
+    const auto bearer = co_await auth::check_token(*access_control_.provider(), password, env_.clock.wall_ms());
+    known = bearer ? Result<auth::Principal>(bearer->principal()) : fail(bearer.error());
   } else {
     known = co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), request->peer.host, request->gone);
   }
@@ -268,7 +268,7 @@ Result<AuthHandler::Identity> AuthHandler::identity_from_ticket(const http::Requ
   const std::optional<Tickets::Claims> claims = tickets_.verify(ticket, key, env_.clock.wall_ms());
   std::string login = claims ? Tickets::id_of(claims->user, ticket) : "";
   if (!claims || is_revoked(login)) return session_expired();
-  return Identity{.caller = {.principal = {.name = claims->user}, .host = request.peer.host},
+  return Identity{.caller = {.principal = {.name = claims->user, .groups = claims->groups}, .host = request.peer.host},
                   .until = claims->until,
                   .fingerprint = password_fingerprint(access_control_.credentials(), claims->user),
                   .login = std::move(login)};
@@ -277,7 +277,7 @@ Result<AuthHandler::Identity> AuthHandler::identity_from_ticket(const http::Requ
 Task<Result<AuthHandler::Identity>> AuthHandler::identity_from_provider(const http::Request* request, std::string_view token) {
   if (!is_secure(*request)) co_return https_required();
   const Result<auth::Bearer> found = co_await auth::check_token(*provider_, token, env_.clock.wall_ms());
-  auth::Caller caller{.principal = {.name = found ? found->user : ""}, .host = request->peer.host};
+  auth::Caller caller{.principal = found ? found->principal() : auth::Principal{.name = ""}, .host = request->peer.host};
   if (!found) {
     access_control_.audit_login(caller, kAuditService, false);
     co_return fail(found.error());
@@ -380,15 +380,22 @@ Task<http::Response> AuthHandler::finish_sign_on(http::Request request) {
   if (handle == nullptr || query == nullptr)
     co_return http::json_error(400, R"(invalid login request: expected {"handle":"...","query":"..."})");
   const Result<SingleSignOn::User> user = co_await sign_on_->finish(*browser, *handle, *query);
-  const auth::Caller caller{.principal = {.name = user ? user->name : ""}, .host = request.peer.host};
+  auth::Caller caller{.principal = {.name = user ? user->name : ""}, .host = request.peer.host};
   access_control_.audit_login(caller, kAuditSignOn, user.has_value());
   if (!user) co_return authentication_error(request, user.error());
+  caller.principal.groups = user->groups;
   co_return start_session(request, caller, user->logout_url);
 }
 
 http::Response AuthHandler::start_session(const http::Request& request, const auth::Caller& caller, std::string_view logout_url) {
   const TimestampMs now = env_.clock.wall_ms();
-  const Ticket ticket = tickets_.issue(caller.principal.name, now, env_.random);
+  const std::vector<std::string> groups = access_control_.groups_with_roles(caller.principal);
+  if (!Tickets::can_hold(groups)) {
+    return http::json_error(
+        403, fmt::format("the names of your groups that have roles exceed {} bytes; grant the roles to fewer groups",
+                         Tickets::kGroupsBytesMax));
+  }
+  const Ticket ticket = tickets_.issue(caller.principal.name, now, env_.random, groups);
   const bool for_console = is_from_console(request);
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
   codec::JsonWriter json;

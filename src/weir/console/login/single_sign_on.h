@@ -10,6 +10,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "weir/base/error.h"
 #include "weir/runtime/task.h"
@@ -32,6 +33,7 @@ class SingleSignOn {
   struct User {
     std::string name;
     std::string logout_url;  // the page to open after logging out; may be empty
+    std::vector<std::string> groups = {};
   };
 
   virtual ~SingleSignOn() = default;

@@ -17,6 +17,21 @@ constexpr size_t kUserBytes = 6;
 // Base64 has no dots, so the parts of a ticket are unambiguous.
 std::string in_base64(std::string_view text) { return base64_encode(as_bytes(text)); }
 
+std::string joined_groups(const std::vector<std::string>& groups) {
+  std::string text;
+  for (const std::string& group : groups) text.append(group).append(1, '\n');
+  return text;
+}
+
+std::vector<std::string> split_groups(std::string_view text) {
+  std::vector<std::string> groups;
+  for (size_t end = text.find('\n'); end != std::string_view::npos; end = text.find('\n')) {
+    groups.emplace_back(text.substr(0, end));
+    text.remove_prefix(end + 1);
+  }
+  return groups;
+}
+
 }  // namespace
 
 Bytes password_fingerprint(const auth::Credentials& credentials, std::string_view user) {
@@ -33,17 +48,21 @@ Bytes password_fingerprint(const auth::Credentials& credentials, std::string_vie
   return auth::hmac(Hash::kSha256, credentials.server_secret(), as_bytes(known));
 }
 
-std::string Tickets::proof(std::string_view user, TimestampMs until, std::string_view key) const {
-  const std::string all = fmt::format("ticket.{}.{}.{}.{}", in_base64(user), until, in_base64(key),
-                                      base64_encode(password_fingerprint(credentials_, user)));
-  return base64_encode(auth::hmac(Hash::kSha256, credentials_.server_secret(), as_bytes(all)));
+bool Tickets::can_hold(const std::vector<std::string>& groups) { return joined_groups(groups).size() <= kGroupsBytesMax; }
+
+std::string Tickets::signed_part(const Claims& claims, std::string_view key) const {
+  const std::string groups = claims.groups.empty() ? "" : in_base64(joined_groups(claims.groups)) + ".";
+  const std::string all = fmt::format("ticket.{}.{}.{}{}.{}", in_base64(claims.user), claims.until, groups, in_base64(key),
+                                      base64_encode(password_fingerprint(credentials_, claims.user)));
+  return groups + base64_encode(auth::hmac(Hash::kSha256, credentials_.server_secret(), as_bytes(all)));
 }
 
-Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random& random) const {
+Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random& random,
+                      const std::vector<std::string>& groups) const {
   Bytes bytes(kKeyBytes);
   random.fill(bytes);
   Ticket ticket{.text = {}, .key = base64_encode(bytes), .until = now + kLifetimeMs};
-  ticket.text = fmt::format("{}.{}.{}", in_base64(user), ticket.until, proof(user, ticket.until, ticket.key));
+  ticket.text = fmt::format("{}.{}.{}", in_base64(user), ticket.until, signed_part({user, ticket.until, groups}, ticket.key));
   return ticket;
 }
 
@@ -63,8 +82,14 @@ std::optional<Tickets::Claims> Tickets::verify(std::string_view ticket, std::str
   const auto until = parse_integer<TimestampMs>(ticket.substr(first + 1, second - first - 1));
   if (!name || !until || *until <= now || *until > now + kLifetimeMs + kClockSkewMs) return std::nullopt;
   Claims claims{std::string(as_text(*name)), *until};
-  const std::string proven = proof(claims.user, *until, key);
-  if (!auth::constant_time_equal(as_bytes(proven), as_bytes(ticket.substr(second + 1)))) return std::nullopt;
+  const std::string_view rest = ticket.substr(second + 1);
+  if (const size_t third = rest.find('.'); third != std::string_view::npos) {
+    const std::optional<Bytes> groups = base64_decode(rest.substr(0, third));
+    if (!groups) return std::nullopt;
+    claims.groups = split_groups(as_text(*groups));
+  }
+  const std::string proven = signed_part(claims, key);
+  if (!auth::constant_time_equal(as_bytes(proven), as_bytes(rest))) return std::nullopt;
   return claims;
 }
 

@@ -32,6 +32,7 @@ constexpr SupportedFeature kRegistered[] = {
     {kTransactionFeature, 0, 2},
     {kQuickSessions, 0, 1},
     {kMirrorFeature, 0, kRecoveryLevel},
+    {kRolesFeature, 0, 1},
     {kSqlPlannerFeature, 0, kSqlPlannerLevel},
     {kSharedSqlFeature, 0, 1},
 };
@@ -45,6 +46,17 @@ std::optional<bool> is_led_by_weir(const MetadataImage& image) {
   const auto* controller = image.controllers.find(image.controller_id);
   if (controller == nullptr) return std::nullopt;
   return (*controller)->features.contains(std::string(kQuickSessions));
+}
+
+bool do_others_support_roles(const MetadataImage& image, const std::vector<BrokerId>& voters, BrokerId self) {
+  for (const auto& [id, broker] : image.brokers) {
+    if (id != self && !broker->features.contains(kRolesFeature)) return false;
+  }
+  // The registration of a removed controller remains, so only the voters count.
+  return std::ranges::all_of(voters, [&](BrokerId id) {
+    const auto* const controller = image.controllers.find(id);
+    return id == self || controller == nullptr || (*controller)->features.contains(kRolesFeature);
+  });
 }
 
 Result<void> check_metadata_version(int16_t level) {

@@ -24,6 +24,8 @@ inline constexpr std::string_view kSharedSqlFeature = "weir.sql.shared";
 // Its highest level is the latest SQL planner version that a broker supports. It is never finalized either.
 inline constexpr std::string_view kSqlPlannerFeature = "weir.sql.planner";
 inline constexpr int16_t kSqlPlannerLevel = 7;
+// Announces that a broker or controller applies the ACLs of roles (auth/roles.h). It is never finalized.
+inline constexpr std::string_view kRolesFeature = "weir.roles";
 
 struct SupportedFeature {
   std::string_view name;
@@ -37,6 +39,10 @@ std::span<const SupportedFeature> supported_features();
 // What a broker registers with. A cluster takes only brokers that know each feature that it has finalized, so these are all of
 // Apache Kafka 4.4. The broker is cordoned there: it has the partitions that it is given by name.
 std::span<const SupportedFeature> registered_features();
+
+// Whether all registered brokers and `voters` announce kRolesFeature. The registration of `self` is ignored, because it may
+// still be that of the release that it ran before.
+bool do_others_support_roles(const MetadataImage& image, const std::vector<BrokerId>& voters, BrokerId self);
 
 // Errors: kUnsupportedFeature with a sentence that names the feature, its level and the way out.
 Result<void> check_features(const MetadataImage& image);

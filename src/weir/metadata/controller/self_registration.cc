@@ -25,6 +25,7 @@ protocol::ControllerRegistrationRequest SelfRegistration::request() const {
   for (const SupportedFeature& feature : supported_features()) add(feature.name, feature.min, feature.max);
   add(kQuickSessions, 0, 1);  // identifies this controller to other nodes as a Weir controller
   add(kMirrorFeature, 0, kRecoveryLevel);
+  add(kRolesFeature, 0, 1);
   return request;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/auth/digest.h"
+#include "weir/auth/roles.h"
 
 namespace weir::metadata {
 namespace {
@@ -94,10 +95,11 @@ Decision<protocol::CreateDelegationTokenResponse> create_delegation_token(const 
   response.token_requester_principal_name = caller.name;
   const std::string_view key = token_key(context.fixed);
   const auto is_user = [](const auto& renewer) { return renewer.principal_type == auth::kUser; };
-  // An owner named * would be ambiguous with the ACL wildcard User:*.
+  // An owner named * would be ambiguous with the ACL wildcard User:*. No client may authenticate as a role.
+  const bool is_role = auth::Principal::parse(response.principal_type).type == auth::kRole;
   if (key.empty()) {
     response.error_code = ErrorCode::kDelegationTokenAuthDisabled;
-  } else if (!std::ranges::all_of(request.renewers, is_user) || response.principal_name == "*") {
+  } else if (!std::ranges::all_of(request.renewers, is_user) || response.principal_name == "*" || is_role) {
     response.error_code = ErrorCode::kInvalidPrincipalType;
   }
   if (response.error_code != ErrorCode::kNone) return decision;

@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 
 #include "weir/admin/mirror_skips.h"
+#include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/base/text.h"
 #include "weir/base/weir_topics.h"
 #include "weir/metadata/acl_filter.h"
@@ -20,6 +22,7 @@ constexpr size_t kAbbreviatedNamesMax = 10;
 constexpr size_t kAclsPerChangeMax = 2'000;
 constexpr int8_t kTopicAcl = 2;
 constexpr int8_t kGroupAcl = 3;
+constexpr int8_t kDescribeAcl = 8;
 constexpr int8_t kClusterActionAcl = 9;
 
 // The topics for each option that is not copied.
@@ -278,21 +281,33 @@ bool is_supported_acl(const client::AclBinding& acl, bool has_ranges) {
          !acl.host.empty() && (!acl.host.contains('/') || (has_ranges && metadata::is_portable_acl_range(acl.host)));
 }
 
+bool has_principal_type(const client::AclBinding& acl, std::string_view type) {
+  return auth::Principal::parse(acl.principal).type == type;
+}
+
+// Such an ACL is always copied, because the role may have denials.
+bool is_about_role_membership(const client::AclBinding& acl) {
+  return acl.resource_type == kGroupAcl && acl.pattern_type == metadata::kPatternLiteral && acl.operation == kDescribeAcl &&
+         acl.resource.starts_with(auth::kRoleGroupPrefix);
+}
+
 // Why an ACL cannot be copied; empty if it can.
 std::string_view acl_problem(const client::AclBinding& acl, const std::vector<client::AclBinding>& unsupported_denials,
                              bool has_ranges) {
   if (!is_supported_acl(acl, true)) return "Weir does not support this kind of ACL";
   if (!is_supported_acl(acl, has_ranges)) return "its host is a CIDR range; run weir cluster upgrade --release-version 4.4";
+  if (is_about_role_membership(acl)) return "";
   const bool may_be_restricted = std::ranges::any_of(unsupported_denials, [&](const client::AclBinding& denial) {
     return acl.permission == metadata::kAclAllow && denial.resource_type == acl.resource_type &&
-           (denial.principal == acl.principal || denial.principal == "User:*" || acl.principal == "User:*");
+           (denial.principal == acl.principal || denial.principal == "User:*" || acl.principal == "User:*" ||
+            has_principal_type(denial, auth::kRole) || has_principal_type(acl, auth::kRole));
   });
   return may_be_restricted ? "a denial that cannot be copied may restrict it" : "";
 }
 
 // A denial is never excluded, because it may restrict a pattern that is copied.
 std::string_view acl_exclusion(const client::AclBinding& acl, const NameFilter& topics, const NameFilter& groups) {
-  if (acl.permission == metadata::kAclDeny) return {};
+  if (acl.permission == metadata::kAclDeny || is_about_role_membership(acl)) return {};
   if (acl.operation == kClusterActionAcl) return "ClusterAction is for the nodes of the source";
   if (acl.pattern_type != metadata::kPatternLiteral || acl.resource == "*") return {};
   if (acl.resource_type == kTopicAcl && !topics.matches(acl.resource)) return "the topic does not match --topics";
@@ -386,6 +401,7 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
       continue;
     }
     wanted.insert(acl);
+    if (has_principal_type(acl, auth::kRole) || has_principal_type(acl, auth::kGroup)) continue;
     if (acl.principal != "User:*" && acl.principal != "User:ANONYMOUS") users.insert(acl.principal);
   }
   for (const auto& [name, reason, is_unexpected] : excluded)

@@ -4,6 +4,8 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/base/weir_topics.h"
+#include "weir/metadata/controller/features.h"
+#include "weir/metadata/service.h"
 #include "weir/server/context.h"
 
 namespace weir::node {
@@ -86,6 +88,22 @@ bool BrokerAccessControl::is_allowed_on_cluster(const auth::Caller& caller, auth
   return is_allowed_on(caller, permission, security::kCluster);
 }
 
+auth::RoleDirectory BrokerAccessControl::roles_of(const auth::Caller& caller) const {
+  const server::Services& services = broker_.services();
+  const security::Memberships& memberships = services.authorizer.memberships();
+  const metadata::ImageRef image = services.metadata.image();
+  std::vector<BrokerId> voters{image->controller_id};
+  for (const raft::Voter& voter : services.metadata.quorum().describe().voter_set) voters.push_back(voter.id);
+  return {.all = memberships.roles(),
+          .own = memberships.roles_of(caller.principal.text(), caller.principal.groups),
+          .is_supported = metadata::do_others_support_roles(*image, voters, services.options.node_id),
+          .allows_without_acl = services.authorizer.allows_without_acl()};
+}
+
+std::vector<std::string> BrokerAccessControl::groups_with_roles(const auth::Principal& principal) const {
+  return broker_.services().authorizer.memberships().groups_with_roles(principal.groups);
+}
+
 // The name of a failed login is not recorded, because users sometimes type a password in its place.
 void BrokerAccessControl::audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const {
   broker_.services().audit.aggregate({.at = context_.environment.clock.wall_ms(),
@@ -138,7 +156,8 @@ bool BrokerAccessControl::is_allowed_on(const auth::Caller& caller, auth::Permis
                                         const security::Resource& resource) const {
   if (!requires_authentication() || caller.is_owner) return true;
   const security::Authorizer& authorizer = broker_.services().authorizer;
-  return !authorizer.is_enabled() || authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource);
+  return !authorizer.is_enabled() ||
+         authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource, caller.principal.groups);
 }
 
 }  // namespace weir::node

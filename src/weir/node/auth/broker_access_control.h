@@ -33,6 +33,8 @@ class BrokerAccessControl final : public Component, public auth::AccessControl {
   std::optional<Uuid> user_id(std::string_view user) const override;
   bool is_allowed(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const override;
   bool is_allowed_on_cluster(const auth::Caller& caller, auth::Permission permission) const override;
+  auth::RoleDirectory roles_of(const auth::Caller& caller) const override;
+  std::vector<std::string> groups_with_roles(const auth::Principal& principal) const override;
   void audit_login(const auth::Caller& caller, std::string_view protocol, bool succeeded) const override;
   void audit_change(const auth::Caller& caller, std::string action, std::string target, std::string error) const override;
   runtime::Task<Result<void>> begin_change(auth::Caller caller, std::string action, std::string target) const override;

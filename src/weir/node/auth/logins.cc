@@ -66,6 +66,7 @@ class LoginChooser {
     rules.proxy_exclusions = text_of(settings_, http::kProxyExcludeOption);
     rules.issuer = text_at("sasl.oauthbearer.expected.issuer");
     rules.user_claim = text_at("sasl.oauthbearer.sub.claim.name");
+    rules.groups_claim = text_of(settings_, "weir.oauthbearer.groups.claim");
     rules.scope_claim = text_at("sasl.oauthbearer.scope.claim.name");
     const std::string audience = nearest(auth::kOauthBearer, "sasl.oauthbearer.expected.audience");
     if (!audience.empty()) rules.audiences = list_of(settings_, audience);

@@ -82,11 +82,13 @@ Task<Result<OidcClient::User>> OidcClient::authenticate(std::string console_url,
   Result<oauth::Token> token = oauth::parse_token_response(response, env_.clock.wall_ms());
   if (!token) co_return fail(token.error().within("the identity provider issued no token"));
   if (token->id_token.empty()) co_return fail(ErrorCode::kSaslAuthenticationFailed, "the identity provider issued no ID token");
-  WEIR_CO_TRY(std::string name, co_await user_of(metadata, attempt, std::move(*token)));
-  co_return User{.name = std::move(name), .logout_url = oauth::logout_url(metadata, settings_, console_url + "/")};
+  WEIR_CO_TRY(User user, co_await user_of(metadata, attempt, std::move(*token)));
+  user.logout_url = oauth::logout_url(metadata, settings_, console_url + "/");
+  co_return user;
 }
 
-Task<Result<std::string>> OidcClient::user_of(oauth::OidcMetadata metadata, oauth::LoginAttempt attempt, oauth::Token token) {
+Task<Result<OidcClient::User>> OidcClient::user_of(oauth::OidcMetadata metadata, oauth::LoginAttempt attempt,
+                                                   oauth::Token token) {
   WEIR_CO_TRY(const std::string key_set, co_await get(metadata.keys_url));
   const auto keys = security::parse_signing_keys(key_set);
   if (!keys) co_return provider_unavailable(metadata.keys_url, keys.error());
@@ -96,12 +98,19 @@ Task<Result<std::string>> OidcClient::user_of(oauth::OidcMetadata metadata, oaut
   const Result<auth::Bearer> subject = security::check_jwt(token.id_token.reveal(), *keys, rules, env_.clock.wall_ms());
   if (!subject)
     co_return fail(ErrorCode::kSaslAuthenticationFailed, fmt::format("invalid ID token: {}", subject.error().message()));
-  WEIR_CO_TRY(codec::JsonValue claims, oauth::id_token_claims(token.id_token.reveal(), settings_, attempt));
-  if (oauth::needs_userinfo(claims, settings_.user_claim) && !metadata.userinfo_url.empty()) {
-    WEIR_CO_TRY(const std::string userinfo, co_await get(metadata.userinfo_url, token.text));
-    WEIR_CO_TRY(claims, oauth::userinfo_claims(userinfo, subject->user));
+  WEIR_CO_TRY(const codec::JsonValue claims, oauth::id_token_claims(token.id_token.reveal(), settings_, attempt));
+  const bool has_userinfo = !metadata.userinfo_url.empty();
+  const bool needs_name = has_userinfo && oauth::needs_userinfo(claims, settings_.user_claim);
+  const bool needs_groups = has_userinfo && !settings_.groups_claim.empty() && claims.field(settings_.groups_claim) == nullptr;
+  codec::JsonValue userinfo;
+  if (needs_name || needs_groups) {
+    WEIR_CO_TRY(const std::string text, co_await get(metadata.userinfo_url, token.text));
+    WEIR_CO_TRY(userinfo, oauth::userinfo_claims(text, subject->user));
   }
-  co_return oauth::user_in_claims(claims, settings_.user_claim);
+  User user;
+  WEIR_CO_TRY(user.name, oauth::user_in_claims(needs_name ? userinfo : claims, settings_.user_claim));
+  WEIR_CO_TRY(user.groups, security::groups_in_claims(needs_groups ? userinfo : claims, settings_.groups_claim));
+  co_return user;
 }
 
 Task<Result<oauth::OidcMetadata>> OidcClient::discover() {

@@ -46,7 +46,7 @@ class OidcClient final : public console::SingleSignOn {
   runtime::Task<Result<T>> run_limited(std::string address, runtime::Task<Result<T>> step);
   runtime::Task<Result<Redirect>> redirect(std::string console_url);
   runtime::Task<Result<User>> authenticate(std::string console_url, std::string handle, std::string query);
-  runtime::Task<Result<std::string>> user_of(oauth::OidcMetadata metadata, oauth::LoginAttempt attempt, oauth::Token token);
+  runtime::Task<Result<User>> user_of(oauth::OidcMetadata metadata, oauth::LoginAttempt attempt, oauth::Token token);
 
   std::string console_url_of(const Browser& browser) const;
   Result<oauth::LoginAttempt> attempt_of(std::string_view handle, std::string_view console_url) const;

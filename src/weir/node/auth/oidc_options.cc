@@ -32,6 +32,7 @@ std::shared_ptr<const oauth::OidcSettings> read_oidc_options(const Settings& set
     if (scope != "openid") oidc->client.scope += " " + scope;
   }
   oidc->user_claim = text_of(settings, kClaimOption);
+  oidc->groups_claim = text_of(settings, "weir.http.oidc.groups.claim");
   oidc->logs_out = number_of(settings, "weir.http.oidc.logout.enable") == 1;
   oidc->trust.trusted.file = text_of(settings, "weir.http.oidc.truststore.location");
   // An invalid proxy is reported with the engine's options.

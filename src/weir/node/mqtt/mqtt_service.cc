@@ -141,7 +141,7 @@ class MqttService final : public Component, mqtt::Backend {
     if (auth::is_token_login(access_control_, user)) {
       const auto bearer =
           co_await auth::check_token(*access_control_.provider(), password.reveal(), environment_.clock.wall_ms());
-      if (bearer) principal = auth::Principal{.name = bearer->user};
+      if (bearer) principal = bearer->principal();
     } else {
       // Read first, so that a password change during the check ends the connection.
       login.credential = mqtt_credential_of(access_control_.credentials(), user);

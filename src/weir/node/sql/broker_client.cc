@@ -78,6 +78,11 @@ Task<std::vector<bool>> BrokerClient::are_allowed(auth::Caller caller, std::vect
 }
 
 Task<std::optional<Uuid>> BrokerClient::user_id(auth::Principal user) {
+  if (user.type == auth::kRole) {  // it has no ID of its own
+    auth::Caller role{.principal = std::move(user), .host = {}};
+    const auth::RoleDirectory roles = co_await roles_of(std::move(role));
+    co_return roles.own.empty() ? std::optional<Uuid>() : std::optional<Uuid>(auth::kExternalUserId);
+  }
   const Result<std::optional<Uuid>> id = co_await call_with_retries(GetUserId{std::move(user.name)});
   co_return id.value_or(std::nullopt);
 }
@@ -85,6 +90,11 @@ Task<std::optional<Uuid>> BrokerClient::user_id(auth::Principal user) {
 Task<bool> BrokerClient::may_alter_cluster(auth::Caller caller) {
   const Result<bool> allowed = co_await call_with_retries(AuthorizeAlterCluster{std::move(caller)});
   co_return allowed.value_or(false);
+}
+
+Task<auth::RoleDirectory> BrokerClient::roles_of(auth::Caller caller) {
+  Result<auth::RoleDirectory> roles = co_await call_with_retries(GetRoles{std::move(caller)});
+  co_return std::move(roles).value_or(auth::RoleDirectory());
 }
 
 }  // namespace weir::node

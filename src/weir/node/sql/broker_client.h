@@ -28,6 +28,7 @@ class BrokerClient final : public rpc::Transport, public engine::Authorizer {
   Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override;
   Task<std::optional<Uuid>> user_id(auth::Principal user) override;
   Task<bool> may_alter_cluster(auth::Caller caller) override;
+  Task<auth::RoleDirectory> roles_of(auth::Caller caller) override;
   std::optional<uint64_t> version() const override { return access_changes_->load(); }
 
  private:

@@ -71,6 +71,8 @@ Task<Result<AuthorizeAlterCluster::Response>> BrokerService::handle(AuthorizeAlt
   co_return access_control_.is_allowed_on_cluster(call.caller, auth::Permission::kAlter);
 }
 
+Task<Result<GetRoles::Response>> BrokerService::handle(GetRoles call) { co_return access_control_.roles_of(call.caller); }
+
 Task<Result<GetUserId::Response>> BrokerService::handle(GetUserId call) { co_return access_control_.user_id(call.user); }
 
 Task<Result<void>> BrokerService::handle(BeginChange call) {

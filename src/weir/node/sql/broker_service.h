@@ -37,6 +37,7 @@ class BrokerService {
 
   Task<Result<Authorize::Response>> handle(Authorize call);
   Task<Result<AuthorizeAlterCluster::Response>> handle(AuthorizeAlterCluster call);
+  Task<Result<GetRoles::Response>> handle(GetRoles call);
   Task<Result<GetUserId::Response>> handle(GetUserId call);
   Task<Result<void>> handle(BeginChange call);
   Task<Result<void>> handle(EndChange call);

@@ -137,6 +137,10 @@ struct AuthorizeAlterCluster {
   using Response = bool;
   auth::Caller caller;
 };
+struct GetRoles {
+  using Response = auth::RoleDirectory;
+  auth::Caller caller;
+};
 struct GetUserId {
   using Response = std::optional<Uuid>;
   std::string user;
@@ -157,6 +161,7 @@ struct EndChange {
 // No response: the rest of the stream is a Kafka connection with the permissions of the node itself.
 struct OpenKafkaConnection {};
 
-using BrokerRequest = std::variant<Authorize, AuthorizeAlterCluster, GetUserId, BeginChange, EndChange, OpenKafkaConnection>;
+using BrokerRequest =
+    std::variant<Authorize, AuthorizeAlterCluster, GetUserId, BeginChange, EndChange, OpenKafkaConnection, GetRoles>;
 
 }  // namespace weir::node
