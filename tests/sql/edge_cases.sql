@@ -17,6 +17,25 @@ SELECT to_char(x, '999'), to_char(x, '99999999'), to_char(x, '9.9EEEE') FROM unn
 -->  NaN|      NaN| #.#####
 SELECT to_char(INTERVAL '1234 years 61.0789 seconds', 'Y,YYY SSSSS.FF3'), to_char(INTERVAL '-0.001 seconds', 'FF4');
 --> 1,234 61.078|-010
+-- to_number reads one character for each position of its pattern.
+SELECT to_number('-7,120,455.25', '9G999G999D99'), to_number('7120', '9,999'), to_number('$ 18.50', 'L999.999'), to_number('98765', '99');
+--> -7120455.25|7120|18.50|98
+SELECT to_number('<3.5>', '9.9PR'), to_number('3.5-', '9.9S'), to_number('35-', '99MI'), to_number('35-', '99'), to_number('+35', 'SG99');
+--> -3.5|-3.5|-35|35|35
+SELECT to_number('3.789', '9.99'), to_number('.50', '9.99'), to_number('né 3rd 4', '"né" 9th 9'), to_number('375', '9V99'), to_number('1', '');
+--> 3.78|0.50|34|3.7500000000000000|NULL
+SELECT to_number('375.5', '99.9');
+--> error: numeric field overflow
+SELECT to_number('X', 'RN');
+--> error: "RN" not supported for input
+-- ISO 8601's alternative format of intervals.
+SELECT INTERVAL 'P0003-07-21T08:15:02.5', INTERVAL 'P00030721T081502', INTERVAL 'P3-7', INTERVAL 'PT08:15', INTERVAL 'P3';
+--> 3 years 7 mons 21 days 08:15:02.5|3 years 7 mons 21 days 08:15:02|3 years 7 mons|08:15:00|3 years
+SELECT INTERVAL 'P3-7-21-4';
+--> error: invalid input syntax for type interval: "P3-7-21-4"
+-- Statistics with NaN.
+SELECT covar_pop(y, x), regr_sxx(y, x), regr_syy(y, x), corr(y, x) FROM (VALUES (2::float8, 'NaN'::float8)) AS t (y, x);
+--> NaN|NaN|0|NULL
 -- The fields of to_timestamp and to_date.
 SELECT to_timestamp('09/Jul/2025:22:40:07 -0330', 'DD/Mon/YYYY:HH24:MI:SS TZHTZM');
 --> 2025-07-10 02:10:07+00

@@ -7,7 +7,7 @@ from enum import Enum, auto
 from pathlib import Path
 from random import Random
 
-from extreme_values import INPUT, NUMBER_PATTERN, SCALARS, TIME_FIELDS, TIME_PATTERN, TYPES, UNIT, ZONE, Domain
+from extreme_values import INPUT, NUMBER_FIELDS, NUMBER_PATTERN, SCALARS, TIME_FIELDS, TIME_PATTERN, TYPES, UNIT, ZONE, Domain
 from wire import Connection
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/sql-functions.md"
@@ -35,6 +35,8 @@ INTERPRETED = {
     **{(name, 0): UNIT for name in ("date_part", "date_trunc", "extract")},
     **{(name, 0): TIME_FIELDS for name in ("to_date", "to_timestamp")},
     **{(name, 1): TIME_PATTERN for name in ("to_date", "to_timestamp", "to_char")},
+    ("to_number", 0): NUMBER_FIELDS,
+    ("to_number", 1): NUMBER_PATTERN,
     **dict.fromkeys((("date_trunc", 2), ("timezone", 0), ("make_timestamptz", 6)), ZONE),
 }
 # Syntax that is in no catalog.

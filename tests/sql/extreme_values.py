@@ -116,6 +116,7 @@ TIME_PATTERN = Domain("time_pattern", "text", (*keywords("time_pattern.cc"), *li
 NUMBER_PATTERN = Domain(
     "number_pattern", "text", (*keywords("number_pattern.cc"), *listed('999;0.00;9.9;";\\;é;'), "9" * LONG, "." + "0" * LONG), 4
 )
+NUMBER_FIELDS = Domain("number_fields", "text", (*INT4, *listed(" ;-;.;1,234.50;<5>;12-;é1;"), "9" * LONG), 3)
 TIME_FIELDS = Domain("time_fields", "text", (*INT4, *INT8[-3:], *listed(" ;-;,;Feb;Monday;PM;BC;XII;366;"), "0" * LONG), 3)
 INPUT = Domain(
     "input",

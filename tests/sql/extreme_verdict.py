@@ -133,6 +133,8 @@ EXTREME_DIFFERENCES = [
     Difference("a frame that ends before it starts", r"\b0 (PRECEDING|FOLLOWING)", rejected("42P20")),
     Difference("Counted in UTC", r"BY timestamptz_.* RANGE .*1 month -28.*'2026-03-29", both_succeed),
     Difference("the smallest interval", r"'-9223372036854775808 \w+'::text AS interval", rejected("22007")),
+    Difference("`V` in `to_number` twice", r"(?i)to_number.*, '.*v", both_succeed),
+    Difference("`to_number` with more than 1,000 positions", r"to_number", only_postgres_fails("22023")),
     Difference("`TH` without a digit", r"(?i)to_char.*th", only_postgres_fails("22P02")),
     Difference("`EEEE` with `FM`", r"(?i)to_char.*eeee", only_postgres_fails("42601")),
     Difference("positions that get no digit", r"(?i)to_char.*(\d|numeric), '.*([.d]|sg)", postgres_truncates),

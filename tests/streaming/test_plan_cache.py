@@ -161,6 +161,9 @@ class PlanCacheTest(NodeTest):
             self.session.run(f"SET DateStyle = 'ISO, {style}'")
             for _ in range(3):
                 self.assertEqual(self.execute(name, "04/03/2025").rows, [("2025-03-04", expected)])
+        name = self.cached("SELECT (id * INTERVAL '1 day')::text FROM v WHERE id = $1", "3")
+        self.session.run("SET IntervalStyle = iso_8601")
+        self.assertEqual(self.execute(name, "3").rows, [("P3D",)])
 
         for tenant in "1234":
             self.session.run(f"SET app.tenant = {tenant}")

@@ -1,4 +1,4 @@
-"""The session's time zone, through psql. Results are compared with those of a real PostgreSQL."""
+"""The session's time zone and interval style, through psql. Results are compared with those of a real PostgreSQL."""
 
 import subprocess
 
@@ -24,6 +24,17 @@ QUERIES = [
     "SELECT * FROM pg_timezone_names WHERE name ~ '^(Europe/|Australia/|America/St_|UTC)' ORDER BY name COLLATE \"C\"",
     "COPY (SELECT TIMESTAMPTZ '2026-07-01 12:00+00') TO STDOUT",
 ]
+ISO_STYLE = "SET intervalstyle = iso_8601"
+INTERVALS = """unnest(ARRAY['0', '1 day 2 hours', '-14 mons 3 days -04:05:06.5', '-0.000001 s', '100 hours 1 s', '2 years',
+    '-1 min']::interval[]) AS u (i)"""
+INTERVAL_QUERIES = [
+    "SHOW intervalstyle",
+    f"SELECT i, i::text, i::text::interval = i, ARRAY[i], ARRAY[i]::text, ARRAY[i]::text[] FROM {INTERVALS} ORDER BY u.i",
+    f"SELECT to_jsonb(i), to_jsonb(ARRAY[i, NULL]), concat(i), array_to_string(ARRAY[i], ',') FROM {INTERVALS} ORDER BY u.i",
+    f"COPY (SELECT i FROM {INTERVALS} ORDER BY i) TO STDOUT",
+    "RESET intervalstyle",
+    "SELECT INTERVAL 'P1DT2H'",
+]
 
 
 class TimeZones(PostgresTest):
@@ -35,6 +46,7 @@ class TimeZones(PostgresTest):
             statements = [f"SET TIME ZONE {zone}", *QUERIES]
             with self.subTest(zone):
                 self.assertEqual(node.query(*statements), postgres.query(*statements))
+        self.assertEqual(node.query(ISO_STYLE, *INTERVAL_QUERIES), postgres.query(ISO_STYLE, *INTERVAL_QUERIES))
 
     def test_latest_timestamp(self):
         """Property: a zone's offset that moves a time past the latest timestamp causes an error, not infinity."""
@@ -66,6 +78,16 @@ class TimeZones(PostgresTest):
         explicit = "SELECT (at AT TIME ZONE 'Asia/Tokyo')::date FROM t WHERE at + INTERVAL '1 hour' > '2026-01-01 00:00+09'"
         self.assertEqual(node.psql(tokyo, f"CREATE VIEW explicit AS {explicit}").stderr, "")
         self.assertEqual(node.psql("CREATE VIEW in_utc AS SELECT at::date FROM t").stderr, "")
+
+    def test_stored_objects_use_the_postgres_style(self):
+        """Property: a view's casts ignore IntervalStyle. Fails if the planner takes them for the casts of the query."""
+        node = self.start_node()
+        node.query(ISO_STYLE, "CREATE TABLE t (i interval, s text)", "INSERT INTO t VALUES ('P1D', INTERVAL '1 day'::text)")
+        self.assertEqual(node.query("SELECT * FROM t"), ["1 day|P1D"])
+        for kind, name in (("VIEW", "plain"), ("MATERIALIZED VIEW", "stored")):
+            node.query(ISO_STYLE, f"CREATE {kind} {name} AS SELECT i::text FROM t")
+            query = f"SELECT * FROM {name} UNION ALL SELECT i::text FROM t ORDER BY 1"
+            self.eventually(lambda query=query: node.query(ISO_STYLE, query), ["1 day", "P1D"])
 
     def test_startup_parameter(self):
         """Property: the zone of the startup message applies and is the target of RESET. An unknown one is a warning."""

@@ -74,7 +74,7 @@ std::string text_of(const Value& value) {
       return kind == TypeKind::kFloat4 ? real_text(static_cast<float>(datum)) : shortest_float_text(datum);
     }
     std::string operator()(const Numeric& datum) const { return text_of(datum); }
-    std::string operator()(const Interval& datum) const { return interval_text(datum); }
+    std::string operator()(const Interval& datum) const { return session_interval_text(datum); }
     std::string operator()(const std::string& datum) const {
       return kind == TypeKind::kUuid ? uuid_text(datum) : kind == TypeKind::kBytea ? bytea_text(datum) : datum;
     }
@@ -102,6 +102,7 @@ std::string json_of(const Value& value) {
       return codec::json_string(text);
     }
     case TypeKind::kTimestamptz: return codec::json_string(iso_text(std::get<int64_t>(value.datum)));
+    case TypeKind::kInterval: return codec::json_string(interval_text(std::get<Interval>(value.datum)));
     default: break;
   }
   return codec::json_string(text_of(value));

@@ -72,7 +72,7 @@ TEST(PgSettings, values_are_honored_or_rejected) {
   EXPECT_EQ(outcome_of("datestyle", "European"), "ISO, DMY");
   EXPECT_EQ(outcome_of("datestyle", "DMY, MDY"), "22023");
   EXPECT_EQ(outcome_of("role", "reader"), "reader, with a warning");
-  EXPECT_EQ(outcome_of("intervalstyle", "iso_8601"), "0A000");
+  EXPECT_EQ(outcome_of("intervalstyle", "sql_standard"), "0A000");
   EXPECT_EQ(outcome_of("client_encoding", "'utf-8'"), "UTF8");
   EXPECT_EQ(outcome_of("client_encoding", "LATIN1"), "0A000");
   EXPECT_EQ(outcome_of("extra_float_digits", "0"), "0A000");

@@ -17,6 +17,8 @@ columnar::ZoneContext zone_of_session(const SessionContext& session) {
   columnar::ZoneContext context = found == session.settings.end() ? columnar::ZoneContext() : zone_of_setting(found->second);
   const auto style = session.settings.find("datestyle");
   context.is_day_first = style != session.settings.end() && style->second == kDayFirstDateStyle;
+  const auto intervals = session.settings.find("intervalstyle");
+  context.has_iso_intervals = intervals != session.settings.end() && intervals->second == kIsoIntervalStyle;
   return context;
 }
 

@@ -16,6 +16,7 @@ struct Statement;
 
 // As check_setting() writes it.
 inline constexpr std::string_view kDayFirstDateStyle = "ISO, DMY";
+inline constexpr std::string_view kIsoIntervalStyle = "iso_8601";
 
 // The zone of a value that check_setting() has accepted for TimeZone; UTC for nullopt.
 columnar::ZoneContext zone_of_setting(const std::optional<std::string>& value);

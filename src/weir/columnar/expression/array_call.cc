@@ -88,7 +88,8 @@ class ArrayCall final : public Compound {
   ArrayCall(const ArrayFunction& function, std::vector<ExpressionPtr> arguments, Type result)
       : Compound(result, std::move(arguments), true),
         function_(function),
-        zone_(depends_on_session_zone(function.name, this->arguments(), result)) {}
+        zone_(depends_on_session_zone(function.name, this->arguments(), result), false,
+              depends_on_interval_style(this->arguments(), result)) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     if (batch.rows == 1 && function_.name == "array" && contains_parameter(*this)) {
@@ -140,7 +141,8 @@ class ArrayCast final : public Compound {
   ArrayCast(ExpressionPtr value, Type type, ExpressionPtr element)
       : Compound(type, {std::move(value)}, true),
         element_(std::move(element)),
-        zone_(depends_on_session_zone(kCast, arguments(), type), depends_on_date_order(arguments()[0], type)) {}
+        zone_(depends_on_session_zone(kCast, arguments(), type), depends_on_date_order(arguments()[0], type),
+              depends_on_interval_style(arguments(), type)) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const ColumnPtr values = arguments()[0]->evaluate(batch, selected, errors);

@@ -67,7 +67,8 @@ class Call final : public Compound {
       : Compound(result, std::move(arguments), is_planned_as_failing(function)),
         function_(function),
         zone_(depends_on_session_zone(function, this->arguments()),
-              function.name == kCast && depends_on_date_order(this->arguments()[0], result)) {
+              function.name == kCast && depends_on_date_order(this->arguments()[0], result),
+              function.name == kCast && depends_on_interval_style(this->arguments(), result)) {
     WEIR_ASSERT(this->arguments().size() == function.arity(), function.name, this->arguments().size());
     const bool varies =
         std::any_of(this->arguments().begin(), this->arguments().end(), [](const auto& a) { return a->literal() == nullptr; });

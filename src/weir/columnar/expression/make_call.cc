@@ -140,6 +140,8 @@ Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<Expression
     return fail_with_hint(SqlState::kFeatureNotSupported, "nondeterministic function gen_random_uuid is not supported",
                           "generate the value in the client, or derive it from a unique text: md5(text)::uuid");
   }
+  if (name == "to_number" && !handles_edge_cases())
+    return fail(SqlState::kUndefinedFunction, "function to_number does not exist");
   const bool is_age_now = name == "age" && arguments.size() == 1;
   if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
     return fail(SqlState::kFeatureNotSupported,

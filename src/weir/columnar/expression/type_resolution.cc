@@ -170,7 +170,6 @@ constexpr std::pair<std::string_view, std::string_view> kFunctionAliases[] = {
 // PostgreSQL functions that Weir lacks, with a hint.
 constexpr std::pair<std::string_view, std::string_view> kUnsupportedFunctions[] = {
     {"digest", "use sha256(convert_to(text, 'UTF8'))"},
-    {"to_number", "use replace(text, ',', '')::numeric"},
     {"row_to_json", "use jsonb_build_object('name', column, ...)"},
     {"jsonb_path_query", "use json #> '{path}', and jsonb_array_elements for its elements"},
     {"jsonb_path_exists", "use json #> '{path}' IS NOT NULL"},

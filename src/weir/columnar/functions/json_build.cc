@@ -24,11 +24,13 @@ Result<Type> json_of_any(std::string_view, std::vector<ExpressionPtr>& arguments
   return Type{kJsonb};
 }
 
-// PostgreSQL writes the time zone as an offset: +00:00.
+// PostgreSQL writes the time zone as an offset: +00:00. Intervals are in the session's style.
 std::string json_with_zone(const Value& value) {
-  if (value.is_null() || (value.type.kind != kTimestamptz && value.type.element != kTimestamptz)) return json_of(value);
+  const TypeKind scalar = value.type.kind == kArray ? value.type.element : value.type.kind;
+  if (value.is_null() || (scalar != kTimestamptz && scalar != kInterval)) return json_of(value);
+  if (value.type.kind == kInterval) return fmt::format("\"{}\"", text_of(value));
   if (value.type.kind == kTimestamptz) return fmt::format("\"{}\"", iso_text(std::get<int64_t>(value.datum), session_zone()));
-  const ColumnPtr elements = elements_of(std::get<std::string>(value.datum), kTimestamptz);
+  const ColumnPtr elements = elements_of(std::get<std::string>(value.datum), scalar);
   codec::JsonWriter json;
   json.begin_array();
   for (uint32_t i = 0; i < elements->rows; ++i) json.raw(json_with_zone(elements->value(i)));

@@ -1,13 +1,15 @@
-// to_char for numbers.
+// to_char for numbers, and to_number.
 #include <algorithm>
 #include <cmath>
 
 #include <fmt/core.h>
+#include <optional>
 
 #include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/number_pattern.h"
+#include "weir/columnar/functions/number_reader.h"
 #include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
@@ -165,7 +167,37 @@ struct FloatToChar {
   CachedNumberPattern known;
 };
 
+struct ToNumber {
+  std::optional<Numeric> operator()(std::string_view text, std::string_view pattern_text, Row& row) {
+    const NumberPattern* const pattern = known.of(pattern_text, row);
+    if (pattern == nullptr || pattern_text.empty()) return std::nullopt;
+    const auto reject = [&row](SqlState state, std::string reason) {
+      row.fail(state, std::move(reason));
+      return std::optional<Numeric>();
+    };
+    if (pattern->has_exponent || (pattern->is_roman && !text.empty()))
+      return reject(SqlState::kFeatureNotSupported,
+                    fmt::format("\"{}\" not supported for input", pattern->has_exponent ? "EEEE" : "RN"));
+    PatternDigits digits = read_pattern_digits(*pattern, text);
+    if (digits.whole.empty() && digits.fraction.empty())
+      return reject(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type numeric: \"{}\"", text));
+    digits.whole.erase(0, digits.whole.find_first_not_of('0'));
+    if (std::ssize(digits.whole) > pattern->before_point)
+      return reject(SqlState::kNumericValueOutOfRange, "numeric field overflow");
+    const std::optional<Numeric> value =
+        parse_numeric(fmt::format("{}0{}.{}", digits.is_negative ? "-" : "", digits.whole, digits.fraction));
+    if (!value || pattern->decimal_shift > kNumericScaleMax)
+      return reject(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
+    if (pattern->decimal_shift == 0) return value;
+    constexpr int kShiftedScale = 16;  // that of a power of ten in PostgreSQL
+    const Numeric shifted = Numeric::of(value->units(), pattern->decimal_shift);
+    return round_to(shifted, std::max(kShiftedScale, pattern->decimal_shift)).value_or(shifted);
+  }
+  CachedNumberPattern known;
+};
+
 constexpr Function kNumberFormats[] = {
+    {"to_number", {kText, kText}, kNumeric, each_with<ToNumber>},
     {"to_char", {kInteger, kText}, kText, each_with<IntegerToChar<int32_t>>},
     {"to_char", {kBigint, kText}, kText, each_with<IntegerToChar<int64_t>>},
     {"to_char", {kNumeric, kText}, kText, each_with<NumericToChar>},

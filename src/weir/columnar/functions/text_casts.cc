@@ -159,7 +159,8 @@ int64_t read_time_of_day(std::string_view text, Row& row) {
 }
 
 Interval read_interval(std::string_view text, Row& row) {
-  const auto value = parse_interval(text);
+  std::optional<Interval> value = parse_interval(text);
+  if (!value && handles_edge_cases()) value = parse_alternative_interval(text);
   if (!value) row.fail(SqlState::kInvalidDatetimeFormat, invalid(text, kInterval));
   return value.value_or(Interval{});
 }
@@ -184,7 +185,7 @@ void write_time_of_day(int64_t value, std::string& out) { out += time_of_day_tex
 void write_date(int32_t value, std::string& out) { out += date_text(value); }
 void write_timestamp(int64_t value, std::string& out) { out += timestamp_text(value); }
 void write_timestamptz(int64_t value, std::string& out) { out += timestamptz_text(value); }
-void write_interval(Interval value, std::string& out) { out += interval_text(value); }
+void write_interval(Interval value, std::string& out) { out += session_interval_text(value); }
 
 constexpr Function kTextCasts[] = {
     {kCast, {kText}, kBoolean, each<read_boolean>},

@@ -109,4 +109,13 @@ bool depends_on_date_order(const ExpressionPtr& argument, const Type& result) {
   return written == nullptr || result.kind == TypeKind::kArray || codec::CsvDate::parse(*written);
 }
 
+bool depends_on_interval_style(std::span<const ExpressionPtr> arguments, const Type& result) {
+  using enum TypeKind;
+  const auto has_intervals = [](const ExpressionPtr& one) {
+    return one->type().kind == kInterval || one->type().element == kInterval;
+  };
+  return (result.kind == kText || result.kind == kJsonb || result.element == kText) &&
+         std::ranges::any_of(arguments, has_intervals);
+}
+
 }  // namespace weir::columnar

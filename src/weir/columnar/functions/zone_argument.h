@@ -40,5 +40,7 @@ bool depends_on_session_zone(std::string_view name, std::span<const ExpressionPt
 
 // Whether the result of a cast may depend on the order of day and month.
 bool depends_on_date_order(const ExpressionPtr& argument, const Type& result);
+// Whether a call may convert intervals to text, whose style the session chooses.
+bool depends_on_interval_style(std::span<const ExpressionPtr> arguments, const Type& result);
 
 }  // namespace weir::columnar

@@ -1,5 +1,6 @@
 // Parses intervals: "1 day 02:03:04", "2 months ago", "1.5 hours", "P1DT2H".
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
@@ -59,7 +60,33 @@ class IntervalReader {
     return result();
   }
 
+  std::optional<Interval> read_alternative() {
+    using enum TimeUnit;
+    if (!take('P') || rest_.empty()) return std::nullopt;
+    if (!rest_.starts_with('T') && !read_fields({kYear, kMonth, kDay}, '-', 8)) return std::nullopt;
+    if (take('T') && !read_fields({kHour, kMinute, kSecond}, ':', 6)) return std::nullopt;
+    return rest_.empty() ? result() : std::nullopt;
+  }
+
  private:
+  // Up to three numbers with a separator, or all three as one number of `joined_digits`.
+  bool read_fields(const std::array<TimeUnit, 3>& units, char separator, size_t joined_digits) {
+    const bool is_joined = end_of_digits(0) == joined_digits && after_digits() != separator;
+    for (const TimeUnit unit : units) {
+      const auto quantity = number();
+      if (!quantity) return false;
+      if (is_joined) {
+        add({quantity->whole / 10'000}, units[0]);
+        add({quantity->whole / 100 % 100}, units[1]);
+        add({quantity->whole % 100}, units[2]);
+        return quantity->fraction == 0;
+      }
+      add(*quantity, unit);
+      if (!take(separator)) return true;
+    }
+    return false;
+  }
+
   // "1 day -02:03:04 ago"
   bool read_words() {
     take('@');
@@ -241,5 +268,7 @@ class IntervalReader {
 }  // namespace
 
 std::optional<Interval> parse_interval(std::string_view text) { return IntervalReader(text).read(); }
+
+std::optional<Interval> parse_alternative_interval(std::string_view text) { return IntervalReader(text).read_alternative(); }
 
 }  // namespace weir::columnar

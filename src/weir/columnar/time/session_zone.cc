@@ -29,6 +29,7 @@ void TimeZoneScope::record_date_order_use() {
 
 std::string CapturedZone::annotated(std::string text) const {
   if (uses_date_order_ && context_.is_day_first) text = fmt::format("({} DAY FIRST)", text);
+  if (writes_intervals_ && context_.has_iso_intervals) text = fmt::format("({} IN ISO 8601)", text);
   if (!differs_from_utc()) return text;
   return fmt::format("({} IN ZONE '{}')", text, context_.zone.name());
 }

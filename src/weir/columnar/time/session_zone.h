@@ -1,5 +1,5 @@
 // The session's time zone, in which a timestamptz is read from text, printed, and divided into days, and its order of day
-// and month.
+// and month and its style of intervals.
 //
 // The SQL front end opens a scope while it binds a statement. A call captures the context of that scope and opens it again
 // around its kernel, so it gives the same result on any thread and as part of any other statement. Outside all scopes the zone
@@ -24,6 +24,7 @@ struct ZoneContext {
   bool has_dates_with_offset = true;  // and for '2000-01-01 +02'
   bool handles_edge_cases = true;     // and for the rule of this name in sql/planner_rules.h
   bool is_day_first = false;          // DateStyle has DMY
+  bool has_iso_intervals = false;     // IntervalStyle is iso_8601
 };
 
 inline bool has_date(TypeKind kind) {
@@ -61,21 +62,25 @@ inline bool handles_edge_cases() { return TimeZoneScope::current().handles_edge_
 class CapturedZone {
  public:
   // `is_used`: whether the expression's result depends on the zone.
-  explicit CapturedZone(bool is_used, bool uses_date_order = false)
-      : context_(TimeZoneScope::current()), is_used_(is_used), uses_date_order_(uses_date_order) {
+  explicit CapturedZone(bool is_used, bool uses_date_order = false, bool writes_intervals = false)
+      : context_(TimeZoneScope::current()),
+        is_used_(is_used),
+        uses_date_order_(uses_date_order),
+        writes_intervals_(writes_intervals) {
     if (uses_date_order) TimeZoneScope::record_date_order_use();
     if (is_used) TimeZoneScope::record_use();
   }
 
   const ZoneContext& context() const { return context_; }
   bool differs_from_utc() const { return is_used_ && !context_.zone.is_utc(); }
-  // Adds the zone and the order to the text of the expression, if they differ.
+  // Adds the zone, the order and the style to the text of the expression, if they differ.
   std::string annotated(std::string text) const;
 
  private:
   ZoneContext context_;
   bool is_used_;
   bool uses_date_order_;
+  bool writes_intervals_;
 };
 
 }  // namespace weir::columnar

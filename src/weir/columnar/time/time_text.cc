@@ -103,4 +103,16 @@ std::string interval_text(const Interval& interval) {
                             std::abs(time % kMinuteUs / kSecondUs), fraction_text(std::abs(time % kSecondUs)));
 }
 
+std::string session_interval_text(const Interval& interval) {
+  if (!TimeZoneScope::current().has_iso_intervals) return interval_text(interval);
+  const auto part = [](int64_t count, char unit) { return count == 0 ? std::string() : fmt::format("{}{}", count, unit); };
+  const std::string date = part(interval.months / 12, 'Y') + part(interval.months % 12, 'M') + part(interval.days, 'D');
+  const int64_t time = interval.microseconds;
+  if (time == 0) return date.empty() ? "PT0S" : "P" + date;
+  const std::string text = fmt::format("P{}T{}{}", date, part(time / kHourUs, 'H'), part(time % kHourUs / kMinuteUs, 'M'));
+  const int64_t rest = std::abs(time % kMinuteUs);
+  if (rest == 0) return text;
+  return fmt::format("{}{}{}{}S", text, time < 0 ? "-" : "", rest / kSecondUs, fraction_text(rest % kSecondUs));
+}
+
 }  // namespace weir::columnar

@@ -20,11 +20,15 @@ std::optional<TimestampUs> parse_timestamptz(std::string_view text);
 bool is_time_out_of_range(std::string_view text);
 // Accepts forms such as "20 seconds", "1 day 02:03:04", "2 months ago" and "P1DT2H".
 std::optional<Interval> parse_interval(std::string_view text);
+// Accepts ISO 8601's alternative format: "P0001-02-03T04:05:06" and "P00010203T040506".
+std::optional<Interval> parse_alternative_interval(std::string_view text);
 
 std::string date_text(int32_t days);
 std::string timestamp_text(int64_t microseconds);
 std::string timestamptz_text(TimestampUs microseconds);  // in the session zone: "2026-03-29 01:30:00+00"
 std::string iso_text(TimestampUs microseconds);          // "2026-03-29T01:30:00Z"
 std::string interval_text(const Interval& interval);
+// In the session's IntervalStyle: "1 day 02:00:00" or "P1DT2H".
+std::string session_interval_text(const Interval& interval);
 
 }  // namespace weir::columnar

@@ -36,7 +36,7 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   const auto find_forced = [&] { return forced_columns(options.force_quote, rows.columns()); };
   WEIR_CO_TRY(const std::vector<bool> is_quote_forced,
               co_await compute(options.force_quote.size() * rows.columns().fields.size(), find_forced));
-  const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
+  const columnar::ZoneContext zone = parsed_settings().zone;
   out_.begin_copy(false, is_binary, rows.columns().fields.size());
   if (options.header != CopyOptions::Header::kNone) {
     CopyLine line(options);
