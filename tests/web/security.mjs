@@ -180,6 +180,72 @@ describe('security', () => {
     await check_page(page, 'security-audit');
   });
 
+  // Fails if an action has no effect on a member's permissions, a name is not quoted, or the filter shows another schema.
+  test('manages roles, and filters the pipelines by schema', async (context) => {
+    const admin = await session('admin');
+    const sql = async (text) => {
+      const response = await admin(['POST', '/sql', text, 'application/sql']);
+      assert.ok(response.ok, await response.text());
+    };
+    await sql('CREATE SCHEMA billing');
+    await sql('CREATE TABLE billing.bills (id int PRIMARY KEY); CREATE TABLE notes (id int PRIMARY KEY)');
+    context.after(() => sql('DROP TABLE notes; DROP SCHEMA billing CASCADE'));
+    const viewer_may = (operation, answer) =>
+      eventually(
+        async () => (await as_owner(`weir acl check viewer ${operation} topic billing.bills`)).startsWith(answer),
+        `the answer for ${operation} is ${answer}`,
+      );
+
+    const page = await open_as('admin', '/security/roles');
+    await click(page, 'Create role');
+    await fill(page, 'Name', 'finance');
+    await submit(page);
+    for (const [type, name] of [
+      ['user', 'viewer'],
+      ['group', 'Finance "EU"'],
+    ]) {
+      await click(page, 'Add member to finance');
+      await fill(page, 'Type', type);
+      await fill(page, 'Name', name);
+      await submit(page);
+    }
+    const change_access = async (access) => {
+      await click(page, 'Schema access of finance');
+      await fill(page, 'Schema', 'billing');
+      await fill(page, 'Change', access);
+      if (access === 'none') await fill(page, 'Type finance', 'finance');
+      await submit(page);
+    };
+    await change_access('read');
+    await viewer_may('read', 'yes');
+    await viewer_may('write', 'no');
+    await change_access('all');
+    await viewer_may('write', 'yes');
+    await shows(page, /group Finance "EU"[^]*topic billing\.\*/);
+    await check_page(page, 'security-roles');
+    await change_access('none');
+    await viewer_may('read', 'no');
+    await click(page, 'Remove group Finance "EU" from finance');
+    await fill(page, 'Type Finance', 'Finance "EU"');
+    await submit(page);
+    await shows(page, /finance\s+user viewer\s+Remove\s+None/);
+    await click(page, 'Drop finance');
+    await fill(page, 'Type finance', 'finance');
+    await submit(page);
+    await shows(page, /No roles exist/);
+
+    await page.goto(`${fixture.url}/pipelines`);
+    const lists = (shown, hidden) => {
+      const names = document.querySelector('.lineage').innerText;
+      return names.includes(shown) && !names.includes(hidden);
+    };
+    await fill(page, 'Schema', 'public');
+    await until(page, lists, 'only public is listed', 'notes', 'bills');
+    await fill(page, 'Schema', 'billing');
+    await until(page, lists, 'only billing is listed', 'billing.bills', 'notes');
+    await check_page(page, 'pipelines-schema');
+  });
+
   // Fails if a user without permissions sees data, or an empty list instead of the reason.
   test('explains missing permissions', async () => {
     const page = await open_as('guest', '/security/audit');

@@ -34,7 +34,7 @@ const kGroups = [
   [12, 'record_search'],
   [9, 'firing'],
   [10, 'schemas'],
-  [17, 'security'],
+  [21, 'security'],
 ];
 
 for (const file of readdirSync(new URL('.', import.meta.url)).filter((name) => name.endsWith('.mjs'))) {

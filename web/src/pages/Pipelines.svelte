@@ -6,6 +6,7 @@
   import type { Jobs } from '../lib/jobs.js';
   import { poll } from '../lib/resource.svelte.js';
   import { href_of, route } from '../lib/route.svelte.js';
+  import { schema_of, user_schemas } from '../lib/sql_schemas.js';
   import { live } from '../live/live.svelte.js';
   import Actions from './pipelines/Actions.svelte';
   import Details from './pipelines/Details.svelte';
@@ -32,7 +33,23 @@
   const objects = $derived(resource.value?.objects);
   const all = $derived(lineage_of(objects ?? [], mqtt.value?.topics ?? []));
   const selected = $derived(all.find(({ object }) => object?.name === route.id));
+
+  // The schemas are read again when the prefixes of the objects' names change.
+  let schemas = $state.raw<string[]>([]);
+  let chosen_schema = $state('');
+  const prefixes = $derived([...new Set(objects?.flatMap(({ name }) => /^[^.]*\./.exec(name) ?? []))].sort().join());
+  $effect(() => {
+    const stop = new AbortController();
+    if (prefixes) void user_schemas(stop.signal).then((names) => stop.signal.aborted || (schemas = names));
+    else schemas = [];
+    return () => stop.abort();
+  });
+  const schema = $derived(!selected && schemas.length && ['public', ...schemas].includes(chosen_schema) ? chosen_schema : '');
+  const is_in_schema = (name: string) => !schema || schema_of(name, schemas) === schema;
+  const is_chosen = ({ object }: Vertex) => object != null && is_in_schema(object.name);
+
   const shown = $derived.by(() => {
+    if (schema) return all.filter((one) => (one.object ? is_chosen(one) : [...one.inputs, ...one.outputs].some(is_chosen)));
     if (!selected) return all;
     const [upstream, downstream] = [reachable(selected, 'inputs'), reachable(selected, 'outputs')];
     return all.filter((vertex) => upstream.has(vertex) || downstream.has(vertex));
@@ -92,6 +109,16 @@
   {/key}
 {/if}
 
+{#if route.id == null && schemas.length}
+  <label class="row schema">
+    Schema
+    <select bind:value={chosen_schema}>
+      <option value="">All schemas</option>
+      {#each ['public', ...schemas] as name (name)}<option>{name}</option>{/each}
+    </select>
+  </label>
+{/if}
+
 {#if objects && route.id != null && !selected}
   <div class="blank"><p>It may have been dropped, or you may not have the permission to describe it.</p></div>
 {:else if shown.length}
@@ -106,11 +133,13 @@
   <JobTable
     resource={jobs}
     title={selected ? 'Job' : 'Jobs'}
-    is_shown={(job) => !selected || job.objects.includes(selected.name)} />
+    is_shown={(job) => (selected ? job.objects.includes(selected.name) : !schema || job.objects.some(is_in_schema))} />
   <section class="s">
     <header><h2>{selected ? 'Upstream and downstream' : 'Objects and topics'}</h2></header>
     <List vertices={shown} {rate_of} />
   </section>
+{:else if schema}
+  <div class="blank"><p>The schema <code>{schema}</code> has no objects.</p></div>
 {:else if objects}
   <div class="blank">
     <p>This page shows how data flows from connectors, MQTT clients and topics through views to sinks, alerts and dashboards.</p>
@@ -125,5 +154,5 @@
 <style>
   .head, .status { overflow-wrap: anywhere; }
   .status { display: grid; gap: var(--s2); margin: calc(-1 * var(--s3)) 0 var(--s5); }
-  .large { margin-bottom: var(--s3); }
+  .schema, .large { margin-bottom: var(--s3); }
 </style>

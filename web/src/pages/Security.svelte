@@ -1,4 +1,4 @@
-<!-- The Security page: /security/users, /security/acls, /security/quotas and /security/audit. -->
+<!-- The Security page: /security/users, /security/roles, /security/acls, /security/quotas and /security/audit. -->
 <script lang="ts">
   import Tabs from '../parts/Tabs.svelte';
   import { login } from '../lib/login.svelte.js';
@@ -6,13 +6,11 @@
   import Acls from './security/Acls.svelte';
   import AuditLog from './security/AuditLog.svelte';
   import Quotas from './security/Quotas.svelte';
+  import Roles from './security/Roles.svelte';
   import Users from './security/Users.svelte';
 
-  const tabs = Object.entries({ users: 'Users', acls: 'ACLs', quotas: 'Quotas', audit: 'Audit log' }).map(([id, title]) => ({
-    id,
-    title,
-    href: href_of('security', id),
-  }));
+  const kTitles = { users: 'Users', roles: 'Roles', acls: 'ACLs', quotas: 'Quotas', audit: 'Audit log' };
+  const tabs = Object.entries(kTitles).map(([id, title]) => ({ id, title, href: href_of('security', id) }));
   const tab = $derived(tabs.find(({ id }) => id === route.id)?.id ?? 'users');
 </script>
 
@@ -22,4 +20,8 @@
   {:else}<p class="say">This console does not require authentication.</p>{/if}
 </div>
 <Tabs label="Parts of the page" {tabs} current={tab} />
-{#if tab === 'acls'}<Acls />{:else if tab === 'quotas'}<Quotas />{:else if tab === 'audit'}<AuditLog />{:else}<Users />{/if}
+{#if tab === 'roles'}<Roles />
+{:else if tab === 'acls'}<Acls />
+{:else if tab === 'quotas'}<Quotas />
+{:else if tab === 'audit'}<AuditLog />
+{:else}<Users />{/if}

@@ -66,7 +66,7 @@
     command={acl_command(form.permission, { ...added, operation: operations.join(',') || 'OPERATION' })}
     run={() => resource.change('POST', '/api/acls', { ...added, operations })}
     close={() => (is_adding = false)}>
-    <Field label="User" hint="* matches all users.">
+    <Field label="User" hint="* matches all users, and Role:NAME the members of a role.">
       <input type="text" required spellcheck="false" bind:value={form.user} />
     </Field>
     <div class="pair">

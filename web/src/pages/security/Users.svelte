@@ -62,7 +62,10 @@
     command={named_command(['user', 'remove'], name)}
     run={() => resource.change('DELETE', path)}
     {close}>
-    <p>The user can no longer log in, and the user's views, alerts and sinks are paused. The user's ACLs and quotas remain.</p>
+    <p>
+      The user can no longer log in and leaves all roles, and the user's views, alerts and sinks are paused. The user's other ACLs
+      and quotas remain.
+    </p>
     {#if name === login.user}<p class="warn">This is your own user. You will be logged out.</p>{/if}
   </ActionDialog>
 {:else if dialog}
