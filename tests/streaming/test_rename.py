@@ -106,7 +106,7 @@ class RenameTest(NodeTest):
             ("ALTER TABLE pg_class RENAME TO c", "system table"),
             ("CREATE TABLE other.t (n int)", 'schema "other"'),
             ("SELECT * FROM shop.public.t", "the only database is weir"),
-            ("CREATE SCHEMA IF NOT EXISTS other", "all objects are in the schema public"),
+            ("CREATE SCHEMA IF NOT EXISTS topics", "unacceptable schema name"),
         ]:
             self.assertIn(error, node.psql(statement).stderr)
         node.query("CREATE SCHEMA IF NOT EXISTS public", "ALTER VIEW IF EXISTS missing RENAME TO c")

@@ -29,7 +29,9 @@ std::string line_of_change(const LoadResponse::Change& change) {
                      change.loses_records ? " from a topic whose older records were deleted" : "");
 }
 
-bool is_create(const LoadResponse::Statement& statement) { return statement.tag.starts_with("CREATE "); }
+bool is_create(const LoadResponse::Statement& statement) {
+  return statement.tag.starts_with("CREATE ") && statement.tag != "CREATE SCHEMA";
+}
 
 // Null unless the script left the object as it was.
 const LoadResponse::Change* kept_object(const LoadResponse& response, const std::string& name) {

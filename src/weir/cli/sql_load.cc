@@ -15,6 +15,7 @@
 #include "weir/command/terminal_output.h"
 #include "weir/command/whole_file.h"
 #include "weir/sql/prepare.h"
+#include "weir/sql/schema_names.h"
 
 namespace weir::cli {
 
@@ -43,6 +44,11 @@ usage: weir sql load FILE | -e SQL [options]
   -e SQL                      run statements outside a unit, such as 'DROP VIEW carts' or 'EXPLAIN SELECT ...'
   --unit NAME                 the unit to replace (default: the file name; an unrelated file with the same name
                               gets its own unit)
+  --schema NAME               load a copy into this schema, which is created if needed. The copy reads the real topics
+                              and affects nothing outside: it writes only to topics that begin with "NAME.", and
+                              its alerts send nothing
+  --live                      with --schema: keep the topics, targets and recipients that the file names
+  --role NAME                 the role that owns the objects (default: you)
   --dry-run                   list what would happen to each object and outside Weir, and change nothing
   --strict                    fail instead of losing history, dropping an object that the file lacks, or making a
                               sink or an alert rewrite rows, repeat records or send notifications
@@ -58,6 +64,9 @@ struct LoadArgs {
   std::optional<std::string> file;
   std::optional<std::string> text;
   std::optional<std::string> unit;
+  std::optional<std::string> schema;
+  std::optional<std::string> role;
+  bool is_live = false;
   bool is_dry_run = false;
   bool is_confirmed = false;
   bool is_strict = false;
@@ -69,6 +78,9 @@ struct LoadRequest {
   std::string path;  // absolute; empty when the unit was named
   bool is_strict = false;
   bool accepts = false;
+  std::string schema = {};
+  std::string role = {};
+  bool is_live = false;
 };
 
 Task<Result<LoadResponse>> post_sql(NodeClient& node, LoadRequest request, bool is_dry_run) {
@@ -78,8 +90,13 @@ Task<Result<LoadResponse>> post_sql(NodeClient& node, LoadRequest request, bool 
   if (is_dry_run) query += "&dry_run=true";
   if (request.is_strict) query += "&strict=true";
   if (request.accepts) query += "&accept=true";
+  if (!request.schema.empty()) query += "&schema=" + codec::percent_encoded(request.schema);
+  if (!request.role.empty()) query += "&role=" + codec::percent_encoded(request.role);
+  if (request.is_live) query += "&live=true";
   if (!query.empty()) query[0] = '?';
-  WEIR_CO_TRY(const std::string body, co_await node.call("POST", "/sql" + query, std::move(request.sql), "application/sql"));
+  // An earlier version ignores these parameters, but lacks the route.
+  const std::string route = request.schema.empty() && request.role.empty() ? "/sql" : "/sql/load";
+  WEIR_CO_TRY(const std::string body, co_await node.call("POST", route + query, std::move(request.sql), "application/sql"));
   co_return parse_load_response(body);
 }
 
@@ -93,7 +110,11 @@ Task<Result<bool>> supports_dry_run(NodeClient& node) {
 void print_response(const LoadRequest& request, const LoadResponse& response) {
   for (const std::string& warning : response.warnings) command::report_warning(warning);
   for (const std::string& notice : response.notices) command::report_hint(notice);
-  fmt::print("{}", command::text_for_output(output_of(response, sql::outline_of(request.sql).creates)));
+  std::vector<std::string> created = sql::outline_of(request.sql).creates;
+  for (std::string& name : created) {
+    if (!name.starts_with(sql::schema_prefix(request.schema))) name = sql::name_in_schema(request.schema, name);
+  }
+  fmt::print("{}", command::text_for_output(output_of(response, created)));
 }
 
 Task<Result<void>> preview(NodeClient& node, const LoadRequest& request) {
@@ -148,7 +169,10 @@ Result<LoadRequest> request_of(const LoadArgs& args) {
                       .unit = args.unit.value_or(""),
                       .path = {},
                       .is_strict = args.is_strict,
-                      .accepts = args.is_confirmed};
+                      .accepts = args.is_confirmed,
+                      .schema = args.schema.value_or(""),
+                      .role = args.role.value_or(""),
+                      .is_live = args.is_live};
   if (!args.file) return request;
   WEIR_TRY(request.sql, read_text_file(*args.file, kSqlBytesMax));
   if (args.unit) return request;
@@ -166,8 +190,12 @@ int run_load(const LoadArgs& args) {
     report("weir sql load requires either FILE or -e SQL\nsee weir sql load --help");
     return kUsage;
   }
-  if (args.unit && args.unit->empty()) {
-    report("--unit must not be empty");
+  if (args.unit == "" || args.schema == "" || args.role == "") {
+    report(fmt::format("--{} must not be empty", args.unit == "" ? "unit" : args.schema == "" ? "schema" : "role"));
+    return kUsage;
+  }
+  if (args.is_live && !args.schema) {
+    report("--live requires --schema");
     return kUsage;
   }
   Result<LoadRequest> request = request_of(args);
@@ -189,6 +217,9 @@ std::function<int()> declare_load(OptionList& options) {
   options.text("file", args->file);
   options.text("-e,--execute", args->text);
   options.text("--unit", args->unit);
+  options.text("--schema", args->schema);
+  options.text("--role", args->role);
+  options.flag("--live", args->is_live);
   options.flag("--dry-run", args->is_dry_run);
   options.flag("--strict", args->is_strict);
   options.flag("-y,--yes", args->is_confirmed);

@@ -55,8 +55,16 @@ Result<bool> requires_complete_results(const http::Request& request) {
 
 Result<void> apply_setting_parameters(const http::Request& request, const RegisteredStatement& statement) {
   WEIR_TRY(const bool is_required, requires_complete_results(request));
-  if (is_required && statement.request() != nullptr)
-    statement.request()->session.settings.emplace(engine::kRequireCompleteResults, "on");
+  WEIR_TRY(const bool is_live, boolean_parameter(request, "live"));
+  const std::string* const schema = request.parameter("schema");
+  if (is_live && schema == nullptr) return fail(SqlState::kInvalidParameterValue, "live requires a schema");
+  if (schema != nullptr && (schema->empty() || *schema == sql::kPublicSchema))
+    return fail(SqlState::kInvalidParameterValue, "schema must name a schema other than public");
+  if (statement.request() == nullptr) return {};
+  sql::SessionContext& session = statement.request()->session;
+  if (is_required) session.settings.emplace(engine::kRequireCompleteResults, "on");
+  if (const std::string* const role = request.parameter("role")) session.settings.emplace("role", http::sanitize_utf8(*role));
+  if (schema != nullptr) session.load = sql::SchemaLoad{http::sanitize_utf8(*schema), is_live};
   return {};
 }
 

@@ -18,7 +18,7 @@ Task<Result<void>> check_read_only(EngineAccess* engine, const http::Request* re
 
 // The parameter `weir.require_complete_results`. Errors: kInvalidArgument.
 Result<bool> requires_complete_results(const http::Request& request);
-// Passes that parameter to `statement` as a session setting.
+// Passes that parameter, `schema`, `live` and `role` to the session of `statement`.
 Result<void> apply_setting_parameters(const http::Request& request, const RegisteredStatement& statement);
 
 // A JSON object with "dry_run", "unit" and "changes", where they apply.

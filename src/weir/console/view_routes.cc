@@ -94,6 +94,8 @@ Result<size_t> parse_limit(std::string_view text, size_t maximum) {
 
 void ViewRoutes::add_routes(http::Router& router) {
   router.add("POST", "/sql", *this, &ViewRoutes::run_sql, sql_body());
+  // An earlier release lacks this route. On /sql, it would ignore `schema` and change the objects of public.
+  router.add("POST", "/sql/load", *this, &ViewRoutes::run_sql, sql_body());
   router.add("GET", "/views", *this, &ViewRoutes::list);
   router.add("GET", "/views/{name}", *this, &ViewRoutes::rows);
 }

@@ -165,11 +165,14 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl, options.accepts};
   if (std::ranges::any_of(queries.statements, rebuilds_table)) co_return co_await rebuild_table(parts, queries);
   options.request = queries.request;
+  options.uses_session_names = true;
   std::optional<std::string> table;
-  const auto find_table = [&] { table = table_to_rewrite(sql); };
-  if (queries.statements.empty() && options.unit.empty())
+  if (queries.statements.empty() && options.unit.empty()) {
+    const sql::Catalog known = co_await state_->privileges.catalog_for(&caller);
+    const auto find_table = [&] { table = table_to_rewrite(sql, known, queries.request->session); };
     WEIR_CO_CHECK(
         co_await state_->context.query_pool.parse(caller.principal.text(), sql, find_table, queries.request->stop.token()));
+  }
   if (table) co_return co_await rewrite_table(parts, *table, std::move(sql), std::move(options));
   if (queries.statements.empty()) co_return co_await state_->execute_ddl(std::move(sql), std::move(options), &caller);
   auto results = co_await state_->queries.execute_all(&queries, queries.request->stop.token());
@@ -242,6 +245,7 @@ void set_object_placement(const DeploymentStatus& deployment, const ObjectEntry&
 std::vector<ObjectStatus> Engine::objects() const {
   std::vector<ObjectStatus> found;
   for (const ObjectEntry& entry : state_->store.objects().file.objects) {
+    if (entry.kind == sql::ObjectKind::kSchema) continue;
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
     WarningSubject subject = state_->warnings.subject(entry.name);

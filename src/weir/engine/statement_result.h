@@ -38,6 +38,7 @@ struct ExecuteOptions {
   bool accepts = false;                   // sinks and alerts do not wait for ACCEPT
   // Set by Engine. Receives the alerts with receivers that the text creates.
   std::vector<DataflowDefinition>* new_alerts = nullptr;
+  bool uses_session_names = false;  // set by Engine: the text is the client's, so the search path of `request` applies
 };
 
 struct StatementResult {

@@ -41,8 +41,15 @@ std::optional<columnar::Value> typed_value(const ParameterText& text, const colu
 }  // namespace
 
 void PlanCache::set_zone(const columnar::ZoneContext& zone) {
-  if (zone.zone.name() != zone_.zone.name() || zone.is_day_first != zone_.is_day_first) entries_.clear();
+  if (zone.zone.name() != zone_.zone.name() || zone.is_day_first != zone_.is_day_first ||
+      zone.has_iso_intervals != zone_.has_iso_intervals)
+    entries_.clear();
   zone_ = zone;
+}
+
+void PlanCache::set_search_path(std::string path) {
+  if (path != search_path_) entries_.clear();
+  search_path_ = std::move(path);
 }
 
 PlanCache::Entry& PlanCache::entry_for(std::string text) {

@@ -2,7 +2,8 @@
 //
 // Owner: Session, which makes one call at a time.
 //
-// Invariants: a plan is used only while the catalog, the permissions, TimeZone and DateStyle are those that it was made with.
+// Invariants: a plan is used only while the catalog, the permissions, search_path, TimeZone and DateStyle are those that it was
+// made with.
 //
 // Errors: none. Whenever a function has no result, the caller sends the statement to the engine, which reports any error.
 #pragma once
@@ -50,6 +51,8 @@ class PlanCache {
 
   // Discards the plans if the zone or the order of dates changes.
   void set_zone(const columnar::ZoneContext& zone);
+  // Discards the plans if the path changes.
+  void set_search_path(std::string path);
   // An entry with a plan that may be used now, or null. It is valid until the next call.
   Task<Entry*> find(const QueryTemplate* query, std::span<const ParameterText> bound);
   // All rows of the query, or null.
@@ -64,6 +67,7 @@ class PlanCache {
   EngineCalls& calls_;
   CallContextSource& session_;
   columnar::ZoneContext zone_;
+  std::string search_path_;
   std::unordered_map<std::string, Entry> entries_;  // by the text of the template
   uint64_t uses_ = 0;
   MonoTime turn_ = {};  // the start of the event loop's iteration in which the last read ran

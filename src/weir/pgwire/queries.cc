@@ -7,6 +7,9 @@
 #include "weir/engine/own_writes.h"
 #include "weir/pgwire/positions.h"
 #include "weir/pgwire/session.h"
+#include "weir/sql/masked_sql.h"
+#include "weir/sql/parser/print.h"
+#include "weir/sql/pg_catalog/oid_map.h"
 
 namespace weir::pgwire {
 namespace {
@@ -111,6 +114,9 @@ Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
   if (statement.kind == StatementKind::kExecute) co_return co_await execute_prepared(statement.text);
   Outcomes outcomes(1);
   if (command) {
+    if (const auto* const set = std::get_if<SetCommand>(&command->what)) {
+      for (const SettingAssignment& assignment : set->assignments) WEIR_CO_CHECK(co_await check_role(assignment));
+    }
     WEIR_CO_TRY(outcomes.front(), run_command(*command));
   } else {
     WEIR_CO_TRY(outcomes.front(), co_await run_single_result(statement));
@@ -174,10 +180,36 @@ CallContext Session::make_call_context(std::string_view sql) {
   return {.request = std::move(request), .stop = calls_.token()};
 }
 
+Task<Result<void>> Session::check_role(SettingAssignment assignment) {
+  const std::string role = assignment.value.value_or("none");
+  if (!start_.is_authenticated || ascii_lower(assignment.name) != "role" || role == "none" || role == start_.user)
+    co_return Result<void>();
+  const std::string sql = fmt::format(
+      "SELECT 1 FROM pg_catalog.pg_roles WHERE rolname = {} AND oid > {} AND ({} OR pg_catalog.pg_has_role(oid, 'member'))",
+      sql::print_string(role), sql::kUserOid, start_.is_superuser);
+  WEIR_CO_TRY(const std::shared_ptr<RowReader> rows, co_await open_row_reader(sql));
+  WEIR_CO_TRY(const bool is_allowed, co_await rows->has_next());
+  if (is_allowed) co_return Result<void>();
+  co_return fail(SqlState::kInsufficientPrivilege, fmt::format("permission denied to set role \"{}\"", role));
+}
+
+// A client can name any database, and might believe that it changes a copy.
+void Session::warn_of_database(std::string_view sql) {
+  if (has_warned_of_database_) return;
+  const auto named = std::ranges::find(start_.parameters, "database", [](const auto& parameter) { return parameter.first; });
+  if (named == start_.parameters.end() || named->second.empty() || named->second == "weir" || !sql::is_ddl(sql)) return;
+  has_warned_of_database_ = true;
+  warn(
+      fmt::format("this session changes the database \"weir\", not \"{}\": there is only one; use a schema to keep objects apart",
+                  named->second));
+}
+
 Task<Result<void>> Session::apply_effects(const sql::SessionContext* context) {
   for (const std::string& warning : context->effects.warnings) warn(warning);
   for (const sql::SessionEffects::SettingChange& change : context->effects.settings) {
-    WEIR_CO_CHECK(assign({{change.name, change.value}}, change.is_local));
+    const SettingAssignment assignment{change.name, change.value};
+    WEIR_CO_CHECK(co_await check_role(assignment));
+    WEIR_CO_CHECK(assign({assignment}, change.is_local));
     if (scheduler_.should_yield()) co_await scheduler_.next_turn(start_.pool_user());
     if (connection_.closing().stop_requested()) break;
   }
@@ -200,6 +232,7 @@ Task<Result<std::shared_ptr<RowReader>>> Session::open_row_reader(std::string_vi
 }
 
 Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
+  warn_of_database(sql);
   const CallContext call_context = make_call_context(sql);
   WEIR_CO_TRY(std::vector<engine::StatementResult> results,
               co_await calls_.wait_for_outcome(calls_.backend().execute(std::string(sql), call_context)));

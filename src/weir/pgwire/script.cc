@@ -47,8 +47,9 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
       word.is_word("backtest") || word.is_symbol("("))
     return StatementKind::kQuery;
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
-  constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh", "test"};
-  if (is_among(kWriteWords, word.text) || is_create_table_as(tokens)) return StatementKind::kWrite;
+  constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh", "test", "grant", "revoke"};
+  const bool is_about_role = (word.is_word("create") || word.is_word("drop")) && tokens[1].is_word("role");
+  if (is_among(kWriteWords, word.text) || is_create_table_as(tokens) || is_about_role) return StatementKind::kWrite;
   if (word.is_word("declare")) return StatementKind::kDeclare;
   if (word.is_word("fetch") || word.is_word("move")) return StatementKind::kFetch;
   if (word.is_word("copy")) return StatementKind::kCopy;
@@ -56,9 +57,10 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
   if (word.is_word("execute") || (word.is_word("explain") && explains_execute(tokens))) return StatementKind::kExecute;
   if (is_among(kCommandWords, word.text)) return StatementKind::kCommand;
   // The engine executes SHOW SOURCES; the session executes SHOW timezone.
-  constexpr std::string_view kObjects[] = {"create",     "sources", "tables",     "sinks",      "views",      "materialized",
-                                           "alerts",     "indexes", "statistics", "connectors", "dashboards", "jobs",
-                                           "watermarks", "waiting", "functions",  "warnings"};
+  constexpr std::string_view kObjects[] = {"create",       "sources", "tables",     "sinks",      "views",
+                                           "materialized", "alerts",  "indexes",    "statistics", "connectors",
+                                           "dashboards",   "jobs",    "watermarks", "waiting",    "functions",
+                                           "warnings",     "schemas", "roles",      "grants"};
   return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
 }
 

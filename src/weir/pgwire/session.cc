@@ -125,7 +125,9 @@ const Session::ParsedSettings& Session::parsed_settings() {
                       .idle_timeout = settings().timeout("idle_session_timeout"),
                       .idle_in_transaction_timeout = settings().timeout("idle_in_transaction_session_timeout")};
   parsed_settings_.zone.is_day_first = settings().find("datestyle") == sql::kDayFirstDateStyle;
+  parsed_settings_.zone.has_iso_intervals = settings().find("intervalstyle") == sql::kIsoIntervalStyle;
   plans_.set_zone(parsed_settings_.zone);
+  plans_.set_search_path(settings().find("search_path").value_or(""));
   return parsed_settings_;
 }
 

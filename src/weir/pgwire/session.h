@@ -139,6 +139,9 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Task<Outcomes> run_cached(const QueryTemplate* query, std::span<const ParameterText> bound);
   Task<Result<Outcome>> run_single_result(ScriptStatement statement);
   CallContext make_call_context(std::string_view sql) override;
+  // Errors: 42501 if `assignment` sets a role that the user may not act as.
+  Task<Result<void>> check_role(SettingAssignment assignment);
+  void warn_of_database(std::string_view sql);
   Task<Result<void>> apply_effects(const sql::SessionContext* context);
   Task<Result<std::shared_ptr<RowReader>>> open_row_reader(std::string_view sql);
   Task<Result<Outcomes>> execute_text(std::string_view sql);
@@ -197,6 +200,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   FairMemory::Reservation settings_memory_ = connection_.new_reservation();
   std::shared_ptr<const Settings> reported_settings_;  // the settings last reported to the client
   bool ignore_until_sync_ = false;
+  bool has_warned_of_database_ = false;
   std::shared_ptr<engine::OwnWrites> own_writes_;  // null until the first write
   bool is_multi_statement_ = false;                // the Query message has several statements
   std::optional<Error> fatal_error_;               // the reason why the server is terminating the session

@@ -136,9 +136,10 @@ Result<std::string> Settings::set(std::string_view name, std::optional<std::stri
   if (!checked && (wanted || checked.error().sql_state() == SqlState::kUndefinedObject)) return fail(checked.error());
   const bool is_role = key == "role" || key == "session_authorization";
   if (is_role && value && *value != "none" && (authenticated_user_.empty() || *value != authenticated_user_)) {
-    if (!authenticated_user_.empty())
+    if (authenticated_user_.empty())
+      checked->warning = "this node does not require authentication: every role has all permissions";
+    else if (key != "role")  // the session and the engine check a role
       return fail(SqlState::kInsufficientPrivilege, fmt::format("permission denied to set role \"{}\"", *value));
-    checked->warning = "this node does not require authentication: every role has all permissions";
   }
   local_.erase(key);
   if (!wanted) {

@@ -8,6 +8,7 @@
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
+#include "weir/sql/schema_names.h"
 #include "weir/sql/system_views.h"
 
 namespace weir::sql {
@@ -25,8 +26,8 @@ std::vector<ObjectPtr> readers_in(const PersistentMap<std::string, ObjectPtr>& r
 
 }  // namespace
 
-constexpr std::string_view kObjectKindNames[] = {"source", "table",        "view",  "materialized view", "alert",
-                                                 "sink",   "system table", "index", "dashboard",         "function"};
+constexpr std::string_view kObjectKindNames[] = {"source",       "table", "view",      "materialized view", "alert", "sink",
+                                                 "system table", "index", "dashboard", "function",          "schema"};
 
 std::string_view name_of(ObjectKind kind) { return kObjectKindNames[static_cast<size_t>(kind)]; }
 
@@ -70,6 +71,25 @@ ObjectPtr Catalog::find(std::string_view name) const {
   if (const ObjectPtr* const found = objects_.find(relation)) return *found;
   if (name == "weir.views" && !rules().lists_view_watermarks) return views_without_watermarks();
   return relation.starts_with(kTopicsSchema) ? find_direct_topic(*this, relation) : system_table(name);
+}
+
+bool Catalog::has_schema(std::string_view schema) const {
+  const ObjectPtr* const found = objects_.find(schema_prefix(schema));
+  return found != nullptr && (*found)->kind == ObjectKind::kSchema;
+}
+
+std::string_view Catalog::schema_of(std::string_view name) const {
+  const std::string_view schema = name.substr(0, name.find('.'));
+  return schema.size() < name.size() && has_schema(schema) ? schema : std::string_view();
+}
+
+std::vector<ObjectPtr> Catalog::objects_in(std::string_view schema) const {
+  const std::string prefix = schema_prefix(schema);
+  std::vector<ObjectPtr> found;
+  for (auto at = objects_.lower_bound(prefix), end = objects_.end(); at != end && at->key.starts_with(prefix); ++at) {
+    if (at->value->kind != ObjectKind::kSchema) found.push_back(at->value);
+  }
+  return found;
 }
 
 void Catalog::add(ObjectPtr object) {

@@ -36,6 +36,8 @@ struct Dashboard;      // dashboard.h
 struct DataflowTimes;  // optimizer/dataflow_times.h
 struct FunctionCalls;  // user_function.h
 struct UserFunction;   // user_function.h
+struct ReaderView;     // binder/statement/reader_view.h
+struct RoleFacts;      // access_change.h
 struct Resolution;     // resolution.h
 struct Resolutions;    // resolution.h
 
@@ -86,6 +88,7 @@ struct Object {
   bool is_invalid = false;
   // Of a function or a plain view in the catalog of a user: why the user may not use it. Planning would evaluate its constants.
   std::shared_ptr<const Error> denial = {};
+  std::shared_ptr<const ReaderView> reader_view = {};  // of a plain view whose rows depend on its reader; otherwise null
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
@@ -105,6 +108,9 @@ class Catalog {
   // The user on whose behalf statements are prepared; the value of current_user.
   const std::string& user() const { return user_; }
   void set_user(std::string name) { user_ = std::move(name); }
+  // Null if the node has no authorizer, and for stored objects.
+  const std::shared_ptr<const RoleFacts>& roles() const { return roles_; }
+  void set_roles(std::shared_ptr<const RoleFacts> roles) { roles_ = std::move(roles); }
   // The session of the ad hoc statement that is being prepared. Null for stored objects.
   const std::shared_ptr<SessionContext>& session() const { return session_; }
   void set_session(std::shared_ptr<SessionContext> session) { session_ = std::move(session); }
@@ -120,6 +126,10 @@ class Catalog {
   // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h), and accepts the
   // name of a replayed source (replayed_source.h).
   ObjectPtr find(std::string_view name) const;
+  // These three concern only the schemas of CREATE SCHEMA (schema_names.h).
+  bool has_schema(std::string_view schema) const;
+  std::string_view schema_of(std::string_view name) const;  // a part of `name`; empty for public
+  std::vector<ObjectPtr> objects_in(std::string_view schema) const;
   void add(ObjectPtr object);
   void remove(std::string_view name);
   // The objects that read `name`, directly or indirectly, in breadth-first order.
@@ -138,6 +148,7 @@ class Catalog {
   int planner_version_ = kPlannerVersion;
   bool is_rebinding_ = false;
   std::string user_ = "weir";
+  std::shared_ptr<const RoleFacts> roles_;
   std::shared_ptr<SessionContext> session_;
   std::shared_ptr<Resolutions> resolutions_;
   PersistentMap<std::string, ObjectPtr> objects_;

@@ -43,7 +43,8 @@ constexpr Mistake kMistakes[] = {
     {"CREATE VIEW v AS SELECT a FROM »event", "relation \"event\" does not exist", "did you mean \"events\"?"},
     {"CREATE VIEW v AS SELECT user_id »count(*) FROM events GROUP BY user_id", "syntax error at or near \"count\"",
      "expected \",\" before it"},
-    {"CREATE VIEW v AS SELECT user_id product »event FROM events", "syntax error at or near \"event\"", "expected \",\" or FROM"},
+    {"CREATE MATERIALIZED VIEW v AS SELECT user_id product »event FROM events", "syntax error at or near \"event\"",
+     "expected \",\" or FROM"},
     {"CREATE VIEW v AS SELECT user_id», FROM events", "unexpected comma before FROM", "remove the comma"},
     {"CREATE VIEW v AS SELECT sum(quantity »FROM events", "syntax error at or near \"FROM\"", "expected \",\" or \")\""},
     {"CREATE VIEW v AS SELECT (quantity + 1 »FROM events", "syntax error at or near \"FROM\"", "expected \")\""},
@@ -80,7 +81,7 @@ constexpr Mistake kMistakes[] = {
     {"CREATE VIEW v AS SELECT user_id FROM events GROUP »user_id", "syntax error at or near \"user_id\"", "expected BY"},
     {"CREATE VIEW v AS SELECT user_id FROM events WHERE quantity > 1 »price > 2", "syntax error at or near \"price\"",
      "expected AND, OR, GROUP BY or end of statement"},
-    {"CREATE VIEW v AS SELECT user_id »FORM events", "syntax error at or near \"FORM\"",
+    {"CREATE MATERIALIZED VIEW v AS SELECT user_id »FORM events", "syntax error at or near \"FORM\"",
      "expected \",\" or FROM; did you mean \"from\"?"},
     {"CREATE VIEW v AS SELECT user_id FROM events »WEHRE quantity > 1", "syntax error at or near \"WEHRE\"",
      "expected WHERE, GROUP BY or end of statement; did you mean \"where\"?"},
@@ -296,8 +297,9 @@ constexpr Mistake kMistakes[] = {
     {"SELECT * FROM topics.shop»-events", "a topic name that contains \"-\" must be quoted", "for example: topics.\"my-topic\""},
     {"ALTER JOB »1.5 MOVE TO 2", "invalid job number", "SHOW JOBS lists the jobs"},
     {"ALTER JOB 1 MOVE TO »''", "the node name is empty", ""},
-    {"»ALTER VIEW big SET SCHEMA other",
-     "ALTER supports only the columns and keys of tables, RENAME TO, OWNER TO, PAUSE, RESUME, ACCEPT, REVERT, REBUILD, DISCARD, "
+    {"»ALTER VIEW big SET (a = 1)",
+     "ALTER supports only the columns and keys of tables, RENAME TO, SET SCHEMA, OWNER TO, PAUSE, RESUME, ACCEPT, REVERT, "
+     "REBUILD, DISCARD, "
      "REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
     {"DELETE FROM »events", "cannot change source \"events\"",

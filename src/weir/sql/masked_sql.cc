@@ -9,7 +9,8 @@ namespace weir::sql {
 namespace {
 
 constexpr std::string_view kMask = "'...'";
-constexpr std::string_view kDefiningWords[] = {"create", "drop", "alter", "reassign", "comment", "test", "restore"};
+constexpr std::string_view kDefiningWords[] = {"create", "drop",    "alter", "reassign", "comment",
+                                               "test",   "restore", "grant", "revoke"};
 
 class Masker {
  public:

@@ -18,7 +18,8 @@ enum class ObjectKind : uint8_t {
   kSystemTable,
   kIndex,
   kDashboard,
-  kFunction
+  kFunction,
+  kSchema  // schema_names.h
 };
 std::string_view name_of(ObjectKind kind);       // "materialized view"
 std::string kind_with_article(ObjectKind kind);  // "an alert"

@@ -72,6 +72,7 @@ struct PlannerRules {
   // them.
   bool handles_edge_cases = version >= 7;
   bool backdates_table_loads = version >= 7;  // alert/table_loads.h
+  bool has_reader_views = version >= 7;       // binder/statement/reader_view.h
 
   // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
   // release cannot load. No stored object depends on that rejection.
@@ -81,6 +82,8 @@ struct PlannerRules {
   bool has_forced_drop = version >= 6;      // DROP ... FORCE
   bool has_table_changes = version >= 6;    // added columns, indexes on tables, and ASC or DESC in an index
   bool has_notify_existing = version >= 7;  // an option of alerts
+  bool has_schemas = version >= 7;          // the columns of schema.name are also qualified by the name alone
+  bool has_tool_queries = version >= 7;     // the forms that ORMs and SQL editors send, such as date(x)
 
   // Rules that only add a check: an earlier version accepts the statement, so that its stored objects still load.
   bool limits_planning = version >= 2;                // planning_budget.h, and the size of constants

@@ -9,6 +9,7 @@
 #include "weir/sql/binder/statement/replace.h"
 #include "weir/sql/binder/statement/source_tables.h"
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/names/resolved_text.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/planning_budget.h"
@@ -111,6 +112,7 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
     // The statements before a rename take effect on their own.
     WEIR_CHECK(check_dependents(context.text, catalog, invalid));
     rename_object(catalog, rename->from, rename->to);
+    for (const auto& [from, to] : rename->indexes) rename_object(catalog, from, to);
   } else if (const ObjectPtr object = object_of(prepared)) {
     WEIR_CHECK(reject_stopped_inputs(context, *object));
     note_replaced_fields(*object, catalog);
@@ -125,39 +127,8 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
   return {};
 }
 
-}  // namespace
-
-Outline outline_of(std::string_view text) {
-  std::vector<columnar::Type> parameters;
-  const SourceText source(text, &parameters);
-  TokenStream in(source);
-  Outline outline;
-  for (;;) {
-    const Result<std::optional<Statement>> statement = parse_statement(in, &outline.topics);
-    if (!statement || !*statement) break;
-    if (const Identifier* const name = created_name(**statement); name != nullptr && !name->text.empty())
-      outline.creates.push_back(name->text);
-    const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
-    outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
-                        std::holds_alternative<BacktestStatement>((*statement)->what) ||
-                        std::holds_alternative<InsertStatement>((*statement)->what) ||
-                        std::holds_alternative<UpdateStatement>((*statement)->what) ||
-                        ((*statement)->is_explain && !outline.topics.empty()) ||
-                        std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
-                        std::holds_alternative<TestAlertStatement>((*statement)->what) ||
-                        std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
-                        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
-                        std::holds_alternative<MoveJobStatement>((*statement)->what) ||
-                        std::holds_alternative<RestoreCatalogStatement>((*statement)->what) ||
-                        (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->kind == "job" ||
-                                              shown->kind == "watermark" || shown->kind == "warning" ||
-                                              shown->kind == "waiting firing" || shown->name.text.starts_with(kTopicsSchema)));
-  }
-  return outline;
-}
-
-Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
-                                      columnar::TimestampUs now) {
+Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
+                                               columnar::TimestampUs now) {
   SourceText source(text, parameters, now, catalog.user());
   // The limits are constants, not the configured ones, because a stored object must be planned the same way at every start.
   const bool is_bounded = catalog.rules().limits_planning;
@@ -211,6 +182,48 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   WEIR_CHECK(check_dependents(source, after, invalid));
   catalog = std::move(after);
   return all;
+}
+
+}  // namespace
+
+Outline outline_of(std::string_view text) {
+  std::vector<columnar::Type> parameters;
+  const SourceText source(text, &parameters);
+  TokenStream in(source);
+  Outline outline;
+  for (;;) {
+    const Result<std::optional<Statement>> statement = parse_statement(in, &outline.topics);
+    if (!statement || !*statement) break;
+    if (const Identifier* const name = created_name(**statement); name != nullptr && !name->text.empty())
+      outline.creates.push_back(name->text);
+    const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
+    outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
+                        std::holds_alternative<BacktestStatement>((*statement)->what) ||
+                        std::holds_alternative<InsertStatement>((*statement)->what) ||
+                        std::holds_alternative<UpdateStatement>((*statement)->what) ||
+                        ((*statement)->is_explain && !outline.topics.empty()) ||
+                        std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
+                        std::holds_alternative<TestAlertStatement>((*statement)->what) ||
+                        std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
+                        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
+                        std::holds_alternative<AccessStatement>((*statement)->what) ||
+                        std::holds_alternative<MoveJobStatement>((*statement)->what) ||
+                        std::holds_alternative<RestoreCatalogStatement>((*statement)->what) ||
+                        (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->kind == "job" ||
+                                              shown->kind == "watermark" || shown->kind == "warning" ||
+                                              shown->kind == "waiting firing" || shown->name.text.starts_with(kTopicsSchema)));
+  }
+  return outline;
+}
+
+Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
+                                      columnar::TimestampUs now) {
+  const NameRules rules = name_rules_of(catalog.session().get(), catalog.user());
+  if (rules.is_default()) return prepare_resolved(text, catalog, parameters, now);
+  WEIR_TRY(const ResolvedText resolved, resolve_names(text, catalog, rules, false));
+  Result<std::vector<Prepared>> prepared = prepare_resolved(resolved.text, catalog, parameters, now);
+  if (!prepared) return fail(resolved.in_original(text, prepared.error()));
+  return prepared;
 }
 
 }  // namespace weir::sql

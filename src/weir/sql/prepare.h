@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/sql/access_change.h"
 #include "weir/sql/catalog.h"
 #include "weir/sql/version_action.h"
 #include "weir/streams/resume_request.h"
@@ -92,6 +93,9 @@ struct CreateDashboard {
 struct CreateFunction {
   ObjectPtr object;
 };
+struct CreateSchema {
+  ObjectPtr object;
+};
 struct DropObjects {
   std::vector<std::string> names;         // includes dependents with CASCADE; each object precedes its dependencies
   std::vector<std::string> absent;        // with IF EXISTS: the names that do not exist
@@ -137,6 +141,7 @@ struct RestoreCatalog {};
 struct RenameObject {
   std::string from;
   std::string to;
+  std::vector<std::pair<std::string, std::string>> indexes = {};  // the old and new names of those that move with it
 };
 struct SetComment {
   std::string name;
@@ -224,7 +229,7 @@ struct Prepared {
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowStatus, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
                RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, CreateFunction, ShowJobs, MoveJob,
-               RestoreCatalog, ChangeVersion, ChangeWarnings>
+               RestoreCatalog, ChangeVersion, ChangeWarnings, CreateSchema, AccessChange>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN
@@ -234,6 +239,7 @@ struct Prepared {
       false;  // an effect of another statement, such as a table of a connector source; the client gets no result for it
   std::string warning = {};     // about the object that it creates
   bool has_new_syntax = false;  // a node of release 0.4.0 could not read what it stores
+  std::string notice = {};
 };
 
 // A summary of a SQL text, derived from its syntax alone and only up to the first syntax error.
@@ -247,7 +253,7 @@ Outline outline_of(std::string_view text);
 // Each statement sees the objects of `catalog` and of the statements before it. On success `catalog` reflects all statements; on
 // an error it is unchanged.
 // `parameters` is as in SourceText. A query with parameters reports its columns and the parameters' types, but cannot be run.
-// `now` is the value of now() in ad hoc queries.
+// `now` is the value of now() in ad hoc queries. The search path of the catalog's session applies (names/resolved_text.h).
 Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters = nullptr,
                                       columnar::TimestampUs now = 0);
 

@@ -13,6 +13,7 @@
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/schema_names.h"
 #include "weir/sql/table_alteration.h"
 #include "weir/sql/table_text.h"
 #include "weir/sql/text_edits.h"
@@ -39,23 +40,43 @@ void keep_dead_letter_topic(TextEdits& edits, const std::vector<Option>& options
                 "'dead_letter', dead_letter_topic = " + print_string(streams::default_dead_letter_topic(source)));
 }
 
+// The new name of an object.
+struct RenameTarget {
+  std::string_view name;
+  std::string_view schema = {};
+
+  // FROM"a" has no space before the name.
+  std::string spelled_like(std::string_view old) const {
+    const std::string_view bare = name_without_schema(schema, name);
+    if (!old.starts_with('"') && !old.ends_with('"')) return print_object_name(schema, name);
+    return (schema.empty() ? "" : print_quoted_name(schema) + ".") + print_quoted_name(bare);
+  }
+};
+
 // Replaces the references of a query to one relation. A WITH query of the same name hides the relation.
 class RelationRenamer {
  public:
-  RelationRenamer(std::string_view text, std::string_view from, std::string_view to, TextEdits& edits, bool is_dashboard = false)
+  RelationRenamer(std::string_view text, std::string_view from, RenameTarget to, TextEdits& edits, bool is_dashboard = false)
       : text_(text), from_(from), to_(to), edits_(edits), is_dashboard_(is_dashboard) {}
 
   void rename_in(const Select& query) {
     visit(query);
     if (unaliased_.empty()) return;
     // The old name stays as an alias if it may qualify a column, or if the new one may mean something else.
-    const bool needs_alias = std::ranges::any_of(tokens_of(text_), [&](const Token& token) {
-      const bool is_name = token.kind == TokenKind::kName || token.kind == TokenKind::kQuotedName;
-      return is_name && (token.text == from_ || token.text == to_) && !edits_.replaces(token.at.begin) &&
-             (!is_dashboard_ || (token.at.begin >= query.at.begin && token.at.begin < query.at.end));
-    });
-    if (!needs_alias) return;
-    for (const uint32_t end : unaliased_) edits_.insert(end, " AS " + print_name(from_));
+    const std::vector<Token> tokens = tokens_of(text_);
+    const auto is_used = [&](std::string_view name) {
+      return std::ranges::any_of(tokens, [&](const Token& token) {
+        const bool is_name = token.kind == TokenKind::kName || token.kind == TokenKind::kQuotedName;
+        return is_name && token.text == name && !edits_.replaces(token.at.begin) &&
+               (!is_dashboard_ || (token.at.begin >= query.at.begin && token.at.begin < query.at.end));
+      });
+    };
+    const bool is_whole_name_used = is_used(from_);
+    const bool is_new_name_used = is_used(to_.name) || is_used(name_without_schema(to_.schema, to_.name));
+    for (const Relation* const relation : unaliased_) {
+      const std::string_view alias = is_whole_name_used ? from_ : relation->name.bare();
+      if (is_whole_name_used || is_new_name_used || is_used(alias)) edits_.insert(relation->at.end, " AS " + print_name(alias));
+    }
   }
 
   // What rename_in() has found.
@@ -63,7 +84,7 @@ class RelationRenamer {
   // Includes the whole row of a reference, as in to_jsonb(t).
   bool has_star() const {
     return has_star_ || std::ranges::any_of(references_, [&](const Relation* one) {
-             return std::ranges::count(arguments_, one->alias.value_or(one->name).text) > 0;
+             return std::ranges::count(arguments_, (one->alias ? *one->alias : one->name).bare()) > 0;
            });
   }
 
@@ -99,17 +120,11 @@ class RelationRenamer {
     }
     const Identifier& name = relation.name;
     if (name.text != from_) return;
-    const bool has_schema = !name.is_quoted && text_.substr(name.at.begin, name.at.end - name.at.begin).contains('.');
-    if (!has_schema && is_hidden(from_)) return;
+    if (!name.is_qualified && is_hidden(from_)) return;
     references_.push_back(&relation);
-    edits_.replace(name.at, (is_hidden(to_) ? "public." : "") + spelled(name));
-    if (!relation.alias) unaliased_.push_back(relation.at.end);
-  }
-
-  // FROM"a" has no space before the name.
-  std::string spelled(const Identifier& name) const {
-    const bool has_quote = text_[name.at.begin] == '"' || text_[name.at.end - 1] == '"';
-    return has_quote ? print_quoted_name(to_) : print_name(to_);
+    const std::string spelled = to_.spelled_like(text_.substr(name.at.begin, name.at.end - name.at.begin));
+    edits_.replace(name.at, (to_.schema.empty() && is_hidden(to_.name) ? "public." : "") + spelled);
+    if (!relation.alias) unaliased_.push_back(&relation);
   }
 
   void visit(const ExprPtr& expr) {
@@ -137,11 +152,11 @@ class RelationRenamer {
 
   std::string_view text_;
   std::string_view from_;
-  std::string_view to_;
+  RenameTarget to_;
   TextEdits& edits_;
   bool is_dashboard_;  // the text has other queries, whose names do not matter
   std::vector<std::string_view> with_names_;
-  std::vector<uint32_t> unaliased_;  // where the references without an alias end
+  std::vector<const Relation*> unaliased_;
   std::vector<const Relation*> references_;
   std::vector<std::string_view> arguments_;  // the unqualified names that are passed to functions
   bool has_star_ = false;
@@ -182,7 +197,7 @@ struct TableReferences {
 
 TableReferences references_to_table(std::string_view statement, const Statement& parsed, std::string_view table) {
   TextEdits unused;
-  RelationRenamer finder(statement, table, table, unused);
+  RelationRenamer finder(statement, table, {table}, unused);
   const auto& what = parsed.what;
   if (const auto* const view = std::get_if<CreateViewStatement>(&what)) finder.rename_in(view->query);
   if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) finder.rename_in(sink->query);
@@ -242,14 +257,15 @@ class ColumnClauses {
 
 }  // namespace
 
-std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to) {
+std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to, std::string_view schema) {
+  const RenameTarget target{to, schema};
   const SourceText text(statement);
   const Result<std::optional<Statement>> parsed = parse_first_statement(text);
   if (!parsed || !*parsed) return std::string(statement);
   TextEdits edits;
   const auto rename = [&](const Identifier& name, const std::vector<Option>* options = nullptr) {
     if (name.text != from) return;
-    edits.replace(name.at, text.at(name.at).contains('"') ? print_quoted_name(to) : print_name(to));
+    edits.replace(name.at, target.spelled_like(text.at(name.at)));
     if (options != nullptr && find_option(*options, "topic") == nullptr) set_topic_in(edits, *options, (*parsed)->at, from);
   };
   const auto& what = (*parsed)->what;
@@ -274,12 +290,12 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
   } else if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
     rename(dashboard->name);
     const auto rename_in = [&](const std::optional<SelectStatement>& one) {
-      if (one) RelationRenamer(statement, from, to, edits, true).rename_in(one->query);
+      if (one) RelationRenamer(statement, from, target, edits, true).rename_in(one->query);
     };
     for (const VariableDeclaration& variable : dashboard->variables) rename_in(variable.query);
     for (const PanelDeclaration& panel : dashboard->panels) rename_in(panel.query);
   }
-  if (query != nullptr) RelationRenamer(statement, from, to, edits).rename_in(*query);
+  if (query != nullptr) RelationRenamer(statement, from, target, edits).rename_in(*query);
   return edits.apply(statement);
 }
 
@@ -294,7 +310,7 @@ void rename_object(Catalog& catalog, const std::string& from, const std::string&
   for (const std::string& name : names) {
     auto object = std::make_shared<Object>(*catalog.find(name));
     if (name == from) object->name = to;
-    object->text = with_renamed_object(object->text, from, to);
+    object->text = with_renamed_object(object->text, from, to, catalog.schema_of(to));
     std::ranges::replace(object->reads, from, to);
     for (streams::PlanPtr* const plan : {&object->plan, &object->ordered_plan, &object->logical_plan, &object->physical_plan})
       *plan = with_renamed_leaves(*plan, from, to);

@@ -13,8 +13,9 @@ namespace weir::sql {
 struct TableAlteration;  // table_alteration.h
 
 // Returns the statement as it reads after the object `from` is renamed to `to`, whether it defines or reads that object. A table
-// or sink keeps its topic. A text that does not parse is unchanged.
-std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to);
+// or sink keeps its topic. A text that does not parse is unchanged. `schema` is that of `to`, or empty for public.
+std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to,
+                                std::string_view schema = {});
 streams::PlanPtr with_renamed_leaves(const streams::PlanPtr& plan, std::string_view from, std::string_view to);
 // Renames an object of the catalog, also in the objects that read it.
 void rename_object(Catalog& catalog, const std::string& from, const std::string& to);

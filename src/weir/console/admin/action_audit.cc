@@ -12,6 +12,7 @@ namespace {
 
 // These routes change nothing, or record their own statements.
 constexpr std::string_view kUnauditedPaths[] = {"/sql",
+                                                "/sql/load",
                                                 "/api/query",
                                                 "/api/describe",
                                                 "/api/encode",

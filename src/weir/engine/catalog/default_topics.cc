@@ -142,7 +142,13 @@ Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Ca
   std::map<std::string, std::string> topics;  // of the tables that it has created so far
   for (const sql::Statement& statement : statements) {
     if (const auto* const drop = std::get_if<sql::DropStatement>(&statement.what)) {
-      for (const sql::Identifier& name : drop->names) gone.insert(name.text);
+      for (const sql::Identifier& name : drop->names) {
+        if (drop->kind != "schema") {
+          gone.insert(name.text);
+          continue;
+        }
+        for (const sql::ObjectPtr& object : remaining->objects_in(name.text)) gone.insert(object->name);
+      }
     }
     const auto* const table = std::get_if<sql::CreateTableStatement>(&statement.what);
     if (table == nullptr || statement.is_explain) continue;

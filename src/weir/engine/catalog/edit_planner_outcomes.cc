@@ -87,7 +87,7 @@ void EditPlanner::restore(Subject& subject, const Reuse& reuse) {
     entry.pause.reset();
   if (request_.reverted.contains(entry.name)) {
     std::tie(entry.owner, entry.host, entry.user) = std::tie(saved.owner, saved.host, saved.user);
-    std::tie(entry.unit, entry.origin) = std::tie(saved.unit, saved.origin);
+    std::tie(entry.unit, entry.origin, entry.load) = std::tie(saved.unit, saved.origin, saved.load);
   }
   subject.change.action = ObjectChange::Action::kRestored;
   restored_[entry.name] = saved.frozen->since_us;

@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 
 #include "weir/engine/catalog/saved_versions.h"
+#include "weir/engine/request.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/table_alteration.h"
@@ -133,6 +134,16 @@ void sort_entries(const Names& defined, RemainingObjects& rest) {
   }
 }
 
+// A schema belongs to no unit, because other files and statements put objects into it.
+ObjectEntry new_entry(const sql::Object& object, const ExecuteOptions& options) {
+  ObjectEntry entry{.unit = {}, .name = object.name, .kind = object.kind, .sql = {}};
+  if (object.kind == sql::ObjectKind::kSchema) return entry;
+  entry.unit = options.unit;
+  entry.origin = options.origin;
+  if (!options.unit.empty() && options.request != nullptr) entry.load = options.request->session.load;
+  return entry;
+}
+
 // The table and its readers keep their owners and planner versions.
 void apply_table_alteration(const sql::CreateSource& table, std::vector<ObjectEntry>& entries) {
   for (ObjectEntry& entry : entries) {
@@ -196,8 +207,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
     } else if (const sql::ObjectPtr object = sql::object_of(one)) {
       auto entry = std::ranges::find(entries, object->name, &ObjectEntry::name);
       if (entry == entries.end()) {
-        ObjectEntry made{.unit = options.unit, .name = object->name, .kind = object->kind, .sql = {}, .origin = options.origin};
-        entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.insert_at++), std::move(made));
+        entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.insert_at++), new_entry(*object, options));
       }
       // A statement that is repeated unchanged keeps its planner version, and therefore its columns.
       const auto removed = std::ranges::find(rest.removed, object->name, &ObjectEntry::name);
@@ -214,6 +224,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       if (const auto source = std::ranges::find(entries, object->parent, &ObjectEntry::name); source != entries.end()) {
         entry->unit = source->unit;
         entry->origin = source->origin;
+        entry->load = source->load;
       }
       set_owner(*entry, owners.author);
       defined.insert(object->name);

@@ -210,6 +210,7 @@ std::string entry_text(const ObjectEntry& entry) {
   if (!entry.owner.empty()) json.field("owner", entry.owner).field("host", entry.host);
   if (!entry.user.is_zero()) json.field("user", fmt::format("{}", entry.user));
   if (!entry.origin.empty()) json.field("origin", entry.origin);
+  if (entry.load) json.field(entry.load->is_live ? "live_schema" : "isolated_schema", entry.load->schema);
   write_resolution(entry.resolution, json);
   write_recipe(entry.recipe, json);
   if (entry.previous) {
@@ -255,6 +256,10 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   WEIR_TRY(entry.resolution, parse_resolution(object));
   if (object.field("origin") != nullptr) {
     WEIR_TRY(entry.origin, text_field(object, "origin"));
+  }
+  for (const bool is_live : {false, true}) {
+    if (const codec::JsonValue* const schema = object.field(is_live ? "live_schema" : "isolated_schema"))
+      entry.load = sql::SchemaLoad{schema->text, is_live};
   }
   if (const codec::JsonValue* const previous = object.field("previous")) {
     entry.previous.emplace();

@@ -17,6 +17,7 @@
 #include "weir/base/uuid.h"
 #include "weir/engine/warning.h"
 #include "weir/sql/object_kind.h"
+#include "weir/sql/schema_names.h"
 #include "weir/streams/resume_request.h"
 
 namespace weir::codec {
@@ -132,7 +133,8 @@ struct ObjectEntry {
   std::optional<FrozenVersion> frozen = {};
   uint64_t message_tag = 0;                                   // of an alert: chosen at its creation, and kept by every edit
   std::vector<WarningAcknowledgement> acknowledgements = {};  // some may no longer apply
-  bool has_lost_state = false;  // weir tier restore has brought it back, and it has not been rebuilt since
+  bool has_lost_state = false;               // weir tier restore has brought it back, and it has not been rebuilt since
+  std::optional<sql::SchemaLoad> load = {};  // how its unit was loaded
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/auth/access_control.h"
 #include "weir/base/uuid.h"
 
 namespace weir::engine {
@@ -28,6 +29,10 @@ struct Owners {
   Owner author;                      // the owner of newly created objects
   std::vector<NewOwner> new_owners;  // one for each sql::ChangeOwner, in order
 };
+
+// The caller whose permissions an object of `owner` has.
+auth::Caller caller_of(const Owner& owner);
+auth::Principal role_principal(std::string role);
 
 // Whether the user ID stored with an object matches the ID of the current user of the same name.
 bool is_same_user(Uuid stored, std::optional<Uuid> current);

@@ -16,16 +16,6 @@ constexpr size_t kDecisionBytesMax = size_t{16} << 20;
 constexpr size_t kDecisionOverheadBytes = 80;
 constexpr size_t kCachedVisibleObjectsMax = 100'000;  // in the catalogs of all callers
 
-std::string cache_key_of(const auth::Caller& caller) {
-  const std::string principal = caller.principal.text();
-  return fmt::format("{} {} {}{}", principal.size(), caller.host.size(), principal, caller.host);
-}
-
-auth::Caller owner_of(const ObjectEntry& entry) {
-  const size_t colon = std::min(entry.owner.find(':'), entry.owner.size() - 1);
-  return {.principal = {.type = entry.owner.substr(0, colon), .name = entry.owner.substr(colon + 1)}, .host = entry.host};
-}
-
 // The privileges that one owner must have for objects to run: `required[i]` is for `objects[i]`.
 struct OwnerRequirements {
   const ObjectEntry* first = nullptr;  // the owner's first object
@@ -70,6 +60,7 @@ std::optional<uint64_t> Privileges::expire_caches() {
   const bool has_other_objects = std::exchange(objects_version_, store_.version()) != store_.version();
   if (has_other_access || decision_bytes_ > kDecisionBytesMax) {
     decisions_.clear();
+    roles_.clear();
     decision_bytes_ = 0;
   }
   if (has_other_access || has_other_objects ||
@@ -85,7 +76,7 @@ Task<std::vector<bool>> Privileges::are_allowed(const auth::Caller* caller, cons
   std::vector<bool> may;
   std::vector<RequiredPrivilege> unknown;
   std::vector<std::pair<size_t, std::string>> places;  // of `unknown`, in `may` and in the cache
-  std::string key = cache_key_of(*caller);
+  std::string key = caller->cache_key() + ' ';
   const size_t caller_bytes = key.size();
   for (const RequiredPrivilege& one : *required) {
     key.erase(caller_bytes).append({static_cast<char>(one.permission), one.is_on_cluster ? 'c' : 't'}).append(one.name);
@@ -143,18 +134,20 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
   VisibleObjects visible{.is_unrestricted = !is_restricted(*caller)};
   std::vector<std::string> alerts;
   const std::string name = caller->principal.text();
+  const Names identities = co_await identities_of(caller);
   std::optional<Uuid> id;
   if (is_restricted(*caller) &&
       std::ranges::find(store_.objects().file.objects, name, &ObjectEntry::owner) != store_.objects().file.objects.end())
     id = co_await context_.options.authorizer->user_id(caller->principal);
   for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (entry.owner == name && is_same_user(entry.user, id)) visible.own.insert(entry.name);
+    if (entry.owner == name ? is_same_user(entry.user, id) : identities.contains(entry.owner)) visible.own.insert(entry.name);
     if (entry.kind == sql::ObjectKind::kAlert) alerts.push_back(entry.name);
   }
   visible.alterable_alerts = co_await allowed(caller, auth::Permission::kAlter, std::move(alerts));
   visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
-  // Every user sees the names and columns of the system views.
+  // Every user sees the schemas, as in PostgreSQL, and the names and columns of the system views.
   for (const auto& [reader, object] : store_.objects().catalog.all()) {
+    if (object->kind == sql::ObjectKind::kSchema) visible.describable.insert(reader);
     for (const std::string& read : object->reads) {
       if (sql::is_system_view(store_.objects().catalog, read)) visible.describable.insert(read);
     }
@@ -178,70 +171,36 @@ Task<sql::Catalog> Privileges::with_denials(const auth::Caller* caller, sql::Cat
   co_return visible;
 }
 
+Task<std::shared_ptr<const sql::RoleFacts>> Privileges::roles_of(const auth::Caller* caller) {
+  if (context_.options.authorizer == nullptr) co_return nullptr;
+  const std::optional<uint64_t> access = expire_caches();
+  std::string key = caller->cache_key();
+  if (const auto cached = roles_.find(key); cached != roles_.end()) co_return cached->second;
+  auth::RoleDirectory found = co_await context_.options.authorizer->roles_of(*caller);
+  auto roles = std::make_shared<const sql::RoleFacts>(sql::RoleFacts{.all = std::move(found.all), .own = std::move(found.own)});
+  if (!access || expire_caches() != access) co_return roles;
+  decision_bytes_ += key.size() + kDecisionOverheadBytes * (1 + roles->all.size() + roles->own.size());
+  roles_.emplace(std::move(key), roles);
+  co_return roles;
+}
+
 Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* caller) {
+  std::shared_ptr<const sql::RoleFacts> roles = co_await roles_of(caller);
   sql::Catalog catalog = store_.objects().catalog;
   if (is_restricted(*caller)) {
     const std::optional<uint64_t> before = version(*caller);
     expire_caches();
-    if (const auto cached = catalogs_.find(cache_key_of(*caller)); cached != catalogs_.end()) {
+    if (const auto cached = catalogs_.find(caller->cache_key()); cached != catalogs_.end()) {
       catalog = cached->second;
     } else {
       const VisibleObjects visible = co_await visible_objects(caller);
       catalog = co_await with_denials(caller, visible.filter(catalog), catalog);
-      if (before && before == version(*caller)) catalogs_.emplace(cache_key_of(*caller), catalog);
+      if (before && before == version(*caller)) catalogs_.emplace(caller->cache_key(), catalog);
     }
   }
   if (!caller->principal.is_anonymous()) catalog.set_user(caller->principal.name);
+  catalog.set_roles(std::move(roles));
   co_return catalog;
-}
-
-Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
-  Owners owners;
-  owners.author.host = caller->host;
-  if (!caller->is_owner) owners.author.name = caller->principal.text();
-  if (is_restricted(*caller)) {
-    const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(caller->principal);
-    owners.author.user = id.value_or(kZeroUuid);  // the user was just deleted; no user has this ID
-  }
-  for (const sql::Prepared& one : *prepared) {
-    const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
-    if (change == nullptr) continue;
-    WEIR_CO_TRY(NewOwner new_owner, co_await new_owner_of(change, caller, &owners.author));
-    owners.new_owners.push_back(std::move(new_owner));
-  }
-  co_return owners;
-}
-
-// Objects run with their owner's permissions, so assigning an object to another user would escalate privileges.
-Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author) {
-  if (context_.options.authorizer == nullptr) {
-    co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                   "objects have no owners, because authentication is disabled on this node");
-  }
-  const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->principal.name);
-  const bool is_about_others = !is_to_caller || !change->from.empty();
-  if (is_about_others && is_restricted(*caller)) {
-    const bool may = co_await context_.options.authorizer->may_alter_cluster(*caller);
-    if (!may) {
-      co_return fail(ErrorCode::kTopicAuthorizationFailed,
-                     fmt::format("permission denied: {} is not authorized to alter the cluster, which is required to transfer "
-                                 "ownership to or from another user",
-                                 caller->principal.text()));
-    }
-  }
-  NewOwner found{.owner = *author, .old_owners = {}};
-  for (const std::string& name : change->from) {
-    const auth::Principal user{.name = name};
-    OldOwner old_owner{.name = name.empty() ? author->name : user.text(), .current_id = author->user};
-    if (!name.empty()) old_owner.current_id = co_await context_.options.authorizer->user_id(user);
-    found.old_owners.push_back(std::move(old_owner));
-  }
-  if (is_to_caller) co_return found;
-  const auth::Principal new_owner{.name = change->to};
-  const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(new_owner);
-  if (!id) co_return fail(SqlState::kUndefinedObject, fmt::format("user \"{}\" does not exist; see weir user list", change->to));
-  found.owner = {.name = new_owner.text(), .host = "", .user = *id};
-  co_return found;
 }
 
 // The error is the same whether or not the topic exists, so that it does not reveal a hidden topic.
@@ -286,7 +245,7 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
     found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));
   };
   for (const auto& [owner, owned] : requirements) {
-    const auth::Caller caller = owner_of(*owned.first);
+    const auth::Caller caller = caller_of({owned.first->owner, owned.first->host, owned.first->user});
     const std::optional<Uuid> current_id = co_await context_.options.authorizer->user_id(caller.principal);
     const bool user_exists = is_same_user(owned.first->user, current_id);
     const std::vector<bool> may = co_await are_allowed(&caller, &owned.required);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -13,6 +14,7 @@
 #include "weir/engine/catalog/owners.h"
 #include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/catalog/visible_objects.h"
+#include "weir/engine/request.h"
 
 namespace weir::engine {
 
@@ -35,8 +37,18 @@ class Privileges {
   Task<sql::Catalog> catalog_for(const auth::Caller* caller);
   // Whether the caller may create the topics that `prepared` needs, and describe those that exist.
   Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
+  // Null without an authorizer.
+  Task<std::shared_ptr<const sql::RoleFacts>> roles_of(const auth::Caller* caller);
+  // The caller and its roles, in the form of ObjectEntry::owner.
+  Task<Names> identities_of(const auth::Caller* caller);
+  // The owner of new objects: the role of the session, or else the caller. Errors: 42501 unless the caller may act as that role.
+  Task<Result<Owner>> author_of(const auth::Caller* caller, const Request* request);
+  // Whether the new objects could run with the permissions of `author`, which has none of the groups of the caller's login.
+  // `catalog` has the objects. Errors: kTopicAuthorizationFailed.
+  Task<Result<void>> check_author(const std::vector<sql::Prepared>* prepared, const sql::Catalog* catalog,
+                                  const auth::Caller* caller, const Owner* author);
   // The owners of the objects that the statements create and reassign. Errors: kInvalidArgument, kTopicAuthorizationFailed.
-  Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
+  Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller, Owner author);
   // Views, sinks and alerts whose owners lack a permission, with the reason. The objects, by default those of the store, must
   // not change during the call.
   Task<Unauthorized> unauthorized_objects(const Objects* objects = nullptr);
@@ -49,15 +61,16 @@ class Privileges {
   // Empties the caches that are outdated or too large. Returns the version of the authorizer.
   std::optional<uint64_t> expire_caches();
   Task<Unauthorized> check_owners(const Objects* objects);
-  Task<Result<NewOwner>> new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author);
+  Task<Result<NewOwner>> new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller);
 
   EngineContext& context_;
   const ObjectStore& store_;
-  std::optional<uint64_t> access_version_;           // of all caches
-  std::unordered_map<std::string, bool> decisions_;  // by caller and privilege
-  size_t decision_bytes_ = 0;
-  uint64_t objects_version_ = 0;                  // of the caches below
-  std::map<std::string, sql::Catalog> catalogs_;  // by caller
+  std::optional<uint64_t> access_version_;                                        // of all caches
+  std::unordered_map<std::string, bool> decisions_;                               // by caller and privilege
+  std::unordered_map<std::string, std::shared_ptr<const sql::RoleFacts>> roles_;  // by caller
+  size_t decision_bytes_ = 0;                                                     // of both
+  uint64_t objects_version_ = 0;                                                  // of the caches below
+  std::map<std::string, sql::Catalog> catalogs_;                                  // by caller
   std::optional<Unauthorized> unauthorized_;
 };
 

@@ -16,8 +16,8 @@
 namespace weir::engine {
 namespace {
 
-void rename_in_recipe(PlanRecipe& recipe, const std::string& from, const std::string& to) {
-  for (StoredStatement& statement : recipe.statements) statement.sql = sql::with_renamed_object(statement.sql, from, to);
+void rename_in_recipe(PlanRecipe& recipe, const std::string& from, const std::string& to, std::string_view schema) {
+  for (StoredStatement& statement : recipe.statements) statement.sql = sql::with_renamed_object(statement.sql, from, to, schema);
   if (recipe.not_inlined) std::ranges::replace(*recipe.not_inlined, from, to);
 }
 
@@ -28,15 +28,15 @@ void rename_in_frozen(FrozenVersion& frozen, const std::string& from, const std:
   }
 }
 
-void rename_in_file(ObjectsFile& file, const std::string& from, const std::string& to, int64_t now_us) {
+void rename_in_file(ObjectsFile& file, const std::string& from, const std::string& to, std::string_view schema, int64_t now_us) {
   // A statement that names a dropped object is to read the next object of that name.
   const bool exists = std::ranges::find(file.objects, from, &ObjectEntry::name) != file.objects.end();
   for (ObjectEntry* const version : all_versions(file)) {
     ObjectEntry& entry = *version;
     if (entry.frozen) rename_in_frozen(*entry.frozen, from, to);
-    if (exists || entry.is_saved()) entry.sql = sql::with_renamed_object(entry.sql, from, to);
-    rename_in_recipe(entry.recipe, from, to);
-    if (entry.previous) rename_in_recipe(entry.previous->recipe, from, to);
+    if (exists || entry.is_saved()) entry.sql = sql::with_renamed_object(entry.sql, from, to, schema);
+    rename_in_recipe(entry.recipe, from, to, schema);
+    if (entry.previous) rename_in_recipe(entry.previous->recipe, from, to, schema);
     if (entry.name != from) continue;
     entry.name = to;
     // A subscription to the new name must notice that it now means another view.
@@ -86,13 +86,17 @@ Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Pr
   RenamePlan plan;
   for (const sql::Prepared& one : prepared) {
     if (one.is_skipped) continue;
-    const auto& [from, to] = std::get<sql::RenameObject>(one.what);
-    // Recipes and logs may still have a dropped object with the new name.
-    plan.renames.names.emplace_back(to, fmt::format("{} (dropped {}-{})", to, now_us, plan.renames.names.size()));
-    plan.renames.names.emplace_back(from, to);
+    const auto& rename = std::get<sql::RenameObject>(one.what);
+    auto names = rename.indexes;
+    names.emplace(names.begin(), rename.from, rename.to);
+    for (const auto& [from, to] : names) {
+      // Recipes and logs may still have a dropped object with the new name.
+      plan.renames.names.emplace_back(to, fmt::format("{} (dropped {}-{})", to, now_us, plan.renames.names.size()));
+      plan.renames.names.emplace_back(from, to);
+    }
   }
   ObjectsFile file = before.file;
-  for (const auto& [from, to] : plan.renames.names) rename_in_file(file, from, to, now_us);
+  for (const auto& [from, to] : plan.renames.names) rename_in_file(file, from, to, before.catalog.schema_of(to), now_us);
   plan.next = Objects::of(std::move(file), &before);
   for (size_t i = 0; i < before.file.objects.size(); ++i) {
     const ObjectEntry& old = before.file.objects[i];

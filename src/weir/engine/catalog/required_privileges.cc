@@ -225,6 +225,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       // ACLs apply to names, so the new name must not give access to rows that the caller could not read before.
       required.add(Permission::kDelete, rename->from);
       required.add(Permission::kCreate, rename->to);
+      for (const auto& [from, to] : rename->indexes) required.add(Permission::kCreate, to);
       if (one.is_skipped || all.find(rename->from) == nullptr) continue;
       required.read({rename->from});
       sql::rename_object(all, rename->from, rename->to);

@@ -108,6 +108,7 @@ void estimate_affected_rows(const DeploymentStatus& deployment, std::vector<Obje
 void describe_changes(const ChangePlan& plan, bool is_dry_run, StatementResult& result) {
   using Action = ObjectChange::Action;
   for (ObjectChange& change : result.changes) {
+    if (change.kind == sql::ObjectKind::kSchema) change.name.pop_back();  // see sql::schema_prefix()
     change.description = ChangeWording(change, is_dry_run).sentences();
     change.description.front().insert(0, fmt::format("{} {} ", name_of(change.kind), change.name));
     const bool is_warning =

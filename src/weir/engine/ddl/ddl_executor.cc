@@ -8,7 +8,6 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
-#include "weir/base/weir_topics.h"
 #include "weir/engine/catalog/function_privileges.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
@@ -17,6 +16,7 @@
 #include "weir/engine/ddl/alert_silences.h"
 #include "weir/engine/ddl/change_description.h"
 #include "weir/engine/ddl/change_report.h"
+#include "weir/engine/ddl/created_topics.h"
 #include "weir/engine/ddl/edit_inputs.h"
 #include "weir/engine/ddl/forced_drop.h"
 #include "weir/engine/ddl/missing_fields.h"
@@ -24,7 +24,6 @@
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/table_changes.h"
 #include "weir/engine/ddl/table_redefinition.h"
-#include "weir/engine/ddl/unit_name.h"
 #include "weir/engine/ddl/version_statements.h"
 #include "weir/engine/ddl/warning_statements.h"
 #include "weir/engine/definition_version.h"
@@ -32,47 +31,20 @@
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/status/served_firings.h"
 #include "weir/engine/status/version_report.h"
-#include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/session_time_zone.h"
-#include "weir/streams/dead_letter.h"
 #include "weir/streams/sink/key_compatibility.h"
 #include "weir/streams/sink/key_tracking.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
 constexpr Duration kOwnerCheck = 1s;
 constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
-
-// The topic of the table or sink that a statement creates.
-std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
-  if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what); sink != nullptr && sink->sink.connector == nullptr)
-    return RowTopic{.name = sink->sink.topic, .has_key = sink->sink.key.has_value(), .partitions = sink->partitions};
-  const auto* const table = std::get_if<sql::CreateSource>(&prepared.what);
-  if (table == nullptr || table->object->kind != sql::ObjectKind::kTable) return std::nullopt;
-  return RowTopic{.name = table->source.topic,
-                  .has_key = !table->source.key.empty(),
-                  .keeps_all_rows = true,
-                  .partitions = table->partitions};
-}
-
-// The topics that a statement creates unless they exist.
-std::vector<RowTopic> topics_of(const sql::Prepared& prepared) {
-  std::vector<RowTopic> topics;
-  const sql::ObjectPtr object = sql::object_of(prepared);
-  if (prepared.is_skipped || object == nullptr) return topics;
-  if (std::optional<RowTopic> topic = topic_of(prepared)) topics.push_back(std::move(*topic));
-  for (const std::string& name : {object->dead_letter_topic, object->late_topic}) {
-    if (!name.empty()) topics.push_back({.name = name, .message_bytes_max = streams::kDeadLetterTopicMessageBytes});
-  }
-  return topics;
-}
 
 // Ten random hexadecimal digits, or 0 if no statement creates an alert.
 uint64_t new_message_tag(const std::vector<sql::Prepared>& prepared, runtime::Environment& env) {
@@ -158,24 +130,6 @@ Error redacted_plan_error(const Error& error) {
 
 }  // namespace
 
-Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
-  size_t results = 0;
-  for (const sql::Prepared& one : text->with_implicit) {
-    if (!one.is_implicit) ++results;
-    for (RowTopic& topic : topics_of(one)) {
-      if (is_sql_state_topic(topic.name))
-        co_return fail(SqlState::kReservedName,
-                       fmt::format("topic name \"{}\" is reserved for the state of SQL objects", topic.name));
-      const client::Patience patience = context_.patience(kTopicTimeMax);
-      const Result<void> existing = co_await ensure_topic(&context_.cluster, topic, patience);
-      if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
-      const std::string warning = co_await retention_warning(&context_.cluster, std::move(topic), patience);
-      if (!one.is_implicit) append_warning(text->results[results - 1].warnings, warning);
-    }
-  }
-  co_return Result<void>();
-}
-
 // Prepares and authorizes the text against the catalog that the caller may see, so that no error reveals a hidden object.
 Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const RemainingObjects* rest,
                                                                    const auth::Caller* caller, const Request* request) {
@@ -229,6 +183,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
       added.warnings = co_await warnings.all_for(result, caller);
     }
     append_warning(added.warnings, one.warning);
+    append_warning(added.notices, one.notice);
     if (one.depends_on_date_order)
       append_warning(added.warnings, sql::date_order_warning(sql::object_of(one)->name, request->session));
     if (one.depends_on_time_zone)
@@ -261,27 +216,33 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("table \"{}\" was dropped or replaced by another session", topic.replaced->name));
   }
-  const std::string owner = caller->is_owner ? "" : caller->principal.text();
   if (options.skips_known_version) {
     WEIR_CO_TRY(const bool is_accepted, co_await deployment_->accept_startup_file(&options.unit, sql));
     if (!is_accepted) co_return std::vector<StatementResult>();
   }
-  const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
-  options.unit = unit.name;
-  WEIR_CO_TRY(const sql::Outline outline, co_await outline_on_pool(&context_.query_pool, kDdlLockHolder,
-                                                                   options.unit.empty() ? std::string_view() : sql, {}));
-  const std::vector<std::string>& creates = outline.creates;
-  RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
+  WEIR_CO_TRY(ChangeText input, co_await read_change_text(&context_, &store_, &privileges_, std::move(sql), &options, caller));
+  options.unit = input.unit.name;
+  options.uses_session_names = false;
+  auto results = co_await execute_resolved(&input, std::move(options), caller, std::move(topic));
+  if (!results) co_return fail(input.resolved.in_original(input.original, results.error()));
+  if (!results->empty()) append_warning(results->back().warnings, input.resolved.warning);
+  co_return results;
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeText* input, ExecuteOptions options,
+                                                                         const auth::Caller* caller, TopicSwitch topic) {
+  const std::string& sql = input->resolved.text;
+  RemainingObjects& rest = input->rest;
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
   WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get(), &topic));
   WEIR_CO_CHECK(check_replaced_version(options.if_version, text.prepared, store_.objects()));
   WEIR_CO_CHECK(topic.follow(text.prepared));
   options.dry_run = options.dry_run || topic.awaits_copy();
-  if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
+  if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(sql, &text, &options, caller);
   const TableRedefinition tables{context_, *deployment_, rest.catalog, text.prepared, options, chosen};
   WEIR_CO_TRY(const bool is_completed, co_await redefine_tables(tables));
   if (is_completed) {
-    rest = without_unit(store_.objects(), options.unit, owner, creates);
+    rest = without_unit(store_.objects(), options.unit, input->author.name, input->creates);
     WEIR_CO_TRY(text, co_await check_text(&chosen.sql, &rest, caller, options.request.get(), &topic));
   }
   topic.add_notes(chosen.topics);
@@ -299,10 +260,12 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
   WEIR_CO_CHECK(deployment_->check_changeable());
 
-  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
+  WEIR_CO_CHECK(co_await privileges_.check_author(&text.with_implicit, &rest.catalog, caller, &input->author));
+  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller, input->author));
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
   WEIR_CO_CHECK(check_withdrawn_firings(text.prepared, ServedFirings(deployment_)));
-  WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
+  const std::string user = caller->is_owner ? "" : caller->principal.text();
+  WEIR_CO_CHECK(apply_silences(text.prepared, user, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   if (options.accepts) edit.accepted = defined;
   const WarningChange warnings{
@@ -326,7 +289,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   plan->changes = std::move(visible);
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warnings, hidden);
-  append_warning(text.results.back().warnings, unit.warning);
+  append_warning(text.results.back().warnings, input->unit.warning);
   WEIR_CO_CHECK(co_await plan_resumes({context_, *deployment_, privileges_, caller}, &text.prepared, &*plan, &text.results));
   for (size_t i = 0; i < text.prepared.size(); ++i)
     append_warning(text.results[i].warnings, old_keys_warning(text.prepared[i], *plan, *deployment_));
@@ -334,7 +297,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
                                                  &text.results.back().warnings));
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
-  const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
+  const DdlChange change{*plan, text.prepared, text.results, options.unit, input->original};
   WEIR_CO_CHECK(check_table_changes(change, context_.member_support().planner_version));
   WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));
   WEIR_CO_CHECK(deployment_->check(change));
@@ -345,7 +308,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warnings));
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
   WEIR_CO_CHECK(co_await store_.lock_directory());
-  WEIR_CO_CHECK(co_await create_topics(&text));
+  WEIR_CO_CHECK(co_await create_topics_of(&context_, &text.with_implicit, &text.results));
   WEIR_CO_CHECK(co_await prepare_connector_sources(&context_, &store_, change));
   default_topics_.record(std::move(chosen.topics), plan->next);
   WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));  // with the notes about tables
@@ -400,7 +363,8 @@ Task<Result<VersionIds>> DdlExecutor::expand_revert(const std::string* sql, Chec
     co_return fail(SqlState::kFeatureNotSupported, "ALTER ... REVERT must be sent alone, and outside a file");
   WEIR_CO_TRY(Reversion reversion, plan_reversion(store_.objects(), *find_revert(text->prepared)));
   // The caller executes the earlier statements, and could read them afterwards.
-  const auto is_own = [&](const ObjectEntry* origin) { return origin->owner == caller->principal.text(); };
+  const Names identities = co_await privileges_.identities_of(caller);
+  const auto is_own = [&](const ObjectEntry* origin) { return identities.contains(origin->owner); };
   if (privileges_.is_restricted(*caller) && !std::ranges::all_of(reversion.origins, is_own))
     co_return fail(ErrorCode::kTopicAuthorizationFailed, "permission denied: the saved statements belong to another user");
   reversion.sql += *sql;

@@ -11,6 +11,7 @@
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/ddl/change_text.h"
 #include "weir/engine/ddl/index_updater.h"
 #include "weir/engine/ddl/statement_resolver.h"
 #include "weir/engine/ddl/topic_switch.h"
@@ -47,6 +48,8 @@ class DdlExecutor {
                                                             TopicSwitch topic = {});
   Task<Result<std::vector<StatementResult>>> execute_once(std::string sql, ExecuteOptions options, const auth::Caller* caller,
                                                           TopicSwitch topic);
+  Task<Result<std::vector<StatementResult>>> execute_resolved(ChangeText* input, ExecuteOptions options,
+                                                              const auth::Caller* caller, TopicSwitch topic);
   // Executes a text that contains ALTER ... RENAME TO. Consecutive renames are one change.
   Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
                                                              const auth::Caller* caller);
@@ -63,8 +66,6 @@ class DdlExecutor {
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
   // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
   Task<std::string> text_result(const sql::TextResult* result, const auth::Caller* caller);
-  // Creates the missing topics of new tables and sinks.
-  Task<Result<void>> create_topics(CheckedText* text);
 
   EngineContext& context_;
   ObjectStore& store_;

@@ -9,6 +9,7 @@
 #include "weir/engine/ddl/row_copier.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/table/table_topic.h"
+#include "weir/sql/names/resolved_text.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/table_alteration.h"
 
@@ -86,9 +87,7 @@ Task<void> delete_unused_copy(EngineContext* context, std::string topic) {
     context->env.log.warning("cannot delete topic \"{}\" of a failed ALTER TABLE: {}", topic, deleted.error().describe());
 }
 
-}  // namespace
-
-std::optional<std::string> table_to_rewrite(std::string_view sql) {
+std::optional<std::string> altered_table_name(std::string_view sql) {
   using Action = sql::AlterTableStatement::Action;
   const sql::SourceText text(sql);
   sql::TokenStream in(text);
@@ -99,6 +98,16 @@ std::optional<std::string> table_to_rewrite(std::string_view sql) {
     return std::nullopt;
   const auto second = sql::parse_statement(in);
   return second && !*second ? std::optional(alter->table.text) : std::nullopt;
+}
+
+}  // namespace
+
+std::optional<std::string> table_to_rewrite(std::string_view sql, const sql::Catalog& catalog,
+                                            const sql::SessionContext& session) {
+  if (!altered_table_name(sql)) return std::nullopt;
+  const Result<sql::ResolvedText> resolved =
+      sql::resolve_names(sql, catalog, sql::name_rules_of(&session, catalog.user()), false);
+  return resolved ? altered_table_name(resolved->text) : std::nullopt;
 }
 
 Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, std::string table, std::string sql,

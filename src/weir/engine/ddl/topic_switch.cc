@@ -16,6 +16,7 @@ void TopicSwitch::configure(sql::Catalog& catalog, const Request& request) const
   catalog.resolutions()->copy_topic = generated;
   const auto session = std::make_shared<sql::SessionContext>();
   session->settings = request.session.settings;
+  session->settings.erase("search_path");  // the names are resolved
   catalog.set_session(session);
 }
 

@@ -32,7 +32,13 @@ std::string unused_unit_name(std::span<const ObjectEntry> objects, const LoadedF
 
 }  // namespace
 
-UnitChoice choose_unit(std::span<const ObjectEntry> objects, const LoadedFile& file) {
+void add_names_in_schema(std::string_view schema, std::vector<std::string>& names) {
+  if (schema.empty()) return;
+  for (size_t i = 0, count = names.size(); i < count; ++i) names.push_back(sql::name_in_schema(schema, names[i]));
+}
+
+UnitChoice choose_unit(std::span<const ObjectEntry> objects, LoadedFile file) {
+  if (!file.unit.empty() && !file.schema.empty()) file.unit = fmt::format("{}:{}", file.schema, file.unit);
   if (file.unit.empty() || file.origin.empty()) return {file.unit};
   const std::string in_directory = "/" + file.unit;
   const auto has_file_name = [&](const ObjectEntry& entry) {
@@ -42,6 +48,7 @@ UnitChoice choose_unit(std::span<const ObjectEntry> objects, const LoadedFile& f
     if (has_file_name(entry) && entry.owner == file.owner && entry.origin == file.origin) return {entry.unit};
   }
   std::vector<std::string> defined = sql::defined_names(file.sql);
+  add_names_in_schema(file.schema, defined);
   std::ranges::sort(defined);
   for (const ObjectEntry& entry : objects) {
     if (has_file_name(entry) && std::ranges::binary_search(defined, entry.name)) return {entry.unit};

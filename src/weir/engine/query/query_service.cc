@@ -43,6 +43,10 @@ bool lists_objects(const sql::Prepared& one) {
          std::ranges::any_of(one.reads, [](const std::string& name) { return sql::system_table(name) != nullptr; });
 }
 
+bool lists_grants(const std::string& table) {
+  return table == "information_schema.role_table_grants" || table == "information_schema.table_privileges";
+}
+
 std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
 
 size_t input_named(const QueryRun& query, const std::string& name) {
@@ -170,12 +174,16 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries_once(std::string sql
   const auto is_query = [](const sql::Prepared& one) {
     return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what) ||
            std::holds_alternative<sql::RefreshView>(one.what) || std::holds_alternative<sql::TestAlert>(one.what) ||
-           is_job_statement(one);
+           is_job_statement(one) || std::holds_alternative<sql::AccessChange>(one.what);
   };
-  if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
+  if (catalog.roles() != nullptr || !caller->principal.is_anonymous())
     queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
-  co_return fail(SqlState::kFeatureNotSupported, "cannot mix DDL with statements that read or write rows; send them separately");
+  const auto is_access = [](const sql::Prepared& one) { return std::holds_alternative<sql::AccessChange>(one.what); };
+  co_return fail(
+      SqlState::kFeatureNotSupported,
+      fmt::format("cannot mix DDL with statements {}; send them separately",
+                  std::ranges::any_of(queries.statements, is_access) ? "for roles and privileges" : "that read or write rows"));
 }
 
 Task<Result<void>> QueryService::authorize(RequestPtr request) {
@@ -245,6 +253,7 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return co_await show_.show_steps(steps, &queries->caller);
   if (const auto* const show = std::get_if<sql::ShowStatus>(&prepared->what))
     co_return co_await show_.show_status(*show, &queries->caller);
+  if (std::holds_alternative<sql::AccessChange>(prepared->what)) co_return co_await access_.execute(prepared, &queries->caller);
   if (std::holds_alternative<sql::ShowJobs>(prepared->what)) co_return co_await show_.show_jobs(&queries->caller);
   if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
     co_return fail(SqlState::kFeatureNotSupported,
@@ -301,6 +310,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   std::vector<std::string> stored = query->inputs();
   std::erase_if(stored, [&](const std::string& name) { return store_.objects().definitions.source(name) != nullptr; });
   co_await deployment_->load(std::move(stored), kLoadTimeMax, control->token());
+  sql::Catalog listed = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
+  if (std::ranges::any_of(query->inputs(), lists_grants)) WEIR_CO_CHECK(co_await access_.add_grants(&listed, &queries->caller));
   const AlertScope scope = co_await system_views_.scope_of(&query->inputs(), &privileges_, &queries->caller);
   const Result<void> sampled = co_await system_views_.prepare(query->inputs(), scope, control->token());
   WEIR_CO_CHECK(control->check());
@@ -318,9 +329,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       direct.status.input_warnings = deployment_->jobs().readers().warnings_of(topic->topic);
       if (!direct.status.input_warnings.empty()) subjects.push_back(std::move(direct));
     } else if (sql::system_table(name) != nullptr && !sql::is_system_view(name)) {
-      sql::Catalog catalog = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
-      catalog.set_session(session_of(queries->request));
-      query->computation().add_system_table(input, std::move(catalog));
+      listed.set_session(session_of(queries->request));
+      query->computation().add_system_table(input, listed);
     } else if (system_views_.contains(name)) {
       query->warn(system_views_.warning(name, scope));
       query->computation().add_snapshot(input, system_views_.view(name, scope).pin());

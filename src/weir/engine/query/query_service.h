@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/engine/access/access_statements.h"
 #include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/query/backtest_runner.h"
 #include "weir/engine/query/cursor.h"
@@ -107,6 +108,7 @@ class QueryService final : private SelectRunner {
   const CurrentReads deployment_;
   BacktestRunner& backtests_;
   SystemViews& system_views_ = deployment_->jobs().system_views();
+  AccessStatements access_{context_, store_, privileges_};
   ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
   ShowStatements show_{context_, store_, privileges_, deployment_};
   TopicColumns topic_columns_{context_};

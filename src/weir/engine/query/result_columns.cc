@@ -1,5 +1,6 @@
 #include "weir/engine/query/result_columns.h"
 
+#include "weir/engine/access/grant_plan.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/query/alert_tester.h"
 #include "weir/engine/query/change_rows.h"
@@ -22,6 +23,7 @@ columnar::Schema select_columns(const sql::SelectRows& statement) {
 }
 
 bool is_reading_statement(const sql::Prepared& one) {
+  if (const auto* const access = std::get_if<sql::AccessChange>(&one.what)) return access->only_reads();
   return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::TextResult>(one.what) ||
          std::holds_alternative<sql::AnalyzeQuery>(one.what) || std::holds_alternative<sql::ShowSteps>(one.what) ||
          std::holds_alternative<sql::Subscribe>(one.what) || std::holds_alternative<sql::ShowStatus>(one.what) ||
@@ -42,6 +44,8 @@ std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
     return *show == sql::ShowStatus::kWatermarks ? watermark_columns() : waiting_firing_columns();
   }
   if (std::holds_alternative<sql::ShowJobs>(one.what)) return job_columns();
+  if (const auto* const access = std::get_if<sql::AccessChange>(&one.what); access != nullptr && access->only_reads())
+    return access_columns(*access);
   return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
 }
 

@@ -74,7 +74,7 @@ class RelayedBody final : public http::BodySource {
 }  // namespace
 
 void HttpRelay::add_routes(http::Router& router) {
-  router.add("POST", "/sql", *this, &HttpRelay::relay, console::sql_body());
+  for (const char* const path : {"/sql", "/sql/load"}) router.add("POST", path, *this, &HttpRelay::relay, console::sql_body());
   router.add("GET", "/views", *this, &HttpRelay::list_objects);
   router.add("GET", "/views/{name}", *this, &HttpRelay::relay);
   router.add("POST", "/api/query", *this, &HttpRelay::relay, console::sql_body());

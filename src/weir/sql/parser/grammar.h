@@ -27,6 +27,8 @@ struct ParseState {
   std::vector<std::pair<Expr*, Identifier>> window_references;  // unresolved OVER references, pending a WINDOW clause
   std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
   const std::vector<VariableBinding>* variables = nullptr;      // null outside a dashboard
+  std::vector<std::string> with_names = {};                     // the WITH queries in scope
+  std::optional<Error>* clock_error = nullptr;                  // see CreateViewStatement; null outside a plain view
 };
 
 // parse_statement.cc
@@ -38,11 +40,15 @@ Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation);
 Result<std::string> parse_object_kind(TokenStream& in, bool is_plural);
 
 // parse_name.cc. Each name may begin with the database.
-// The name of an object to create, alter or drop, optionally qualified by public.
-Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected);
-// The name of a relation to read or write, optionally qualified by public, topics, pg_catalog, information_schema or a
-// source with tables. Every qualifier but public remains part of the name.
-Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected);
+// The name of an object to create, alter or drop, optionally qualified by a schema that is not built in, or by public.
+Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected, NameUse::Role role = NameUse::Role::kChanged);
+// The name of a relation to read or write, optionally qualified by any schema, by topics or by a source with tables.
+Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected,
+                                       NameUse::Role role = NameUse::Role::kRead);
+// Adds `name` to SourceText::names().
+void note_name(const TokenStream& in, const Identifier& name, NameUse::Role role);
+// `name` as it is if `schema` qualifies it.
+Identifier qualified_by(const Identifier& schema, Identifier name);
 // Whether ALTER SOURCE [IF EXISTS] name is followed by the word `action`.
 bool is_at_source_action(const TokenStream& in, std::string_view action);
 // relation.column
@@ -56,6 +62,10 @@ Result<Statement> parse_create_schema(TokenStream& in);
 Result<Statement> parse_refresh_view(TokenStream& in);
 Result<Statement> parse_move_job(TokenStream& in);
 Result<Statement> parse_restore_catalog(TokenStream& in);
+
+// parse_access.cc
+bool is_at_access_statement(const TokenStream& in);
+Result<Statement> parse_access_statement(TokenStream& in);
 
 // parse_backtest.cc
 Result<Statement> parse_backtest(TokenStream& in, ParseState& state);

@@ -69,6 +69,7 @@ Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState&
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(alert.query, parse_query(in, state));
   while (true) {
+    const Span clause = in.peek().at;
     if (!alert.key && in.take_words("key")) {
       WEIR_CHECK(in.expect_symbol("("));
       alert.key.emplace();
@@ -88,6 +89,7 @@ Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState&
         WEIR_TRY(NotificationCall call, parse_notification(in));
         alert.notifications.push_back(std::move(call));
       } while (in.take_symbol(","));
+      alert.delivery_clauses.push_back(in.since(clause));
     } else if (!alert.emit_on_window_close && in.is_at("emit") && in.peek(1).is_word("on")) {
       WEIR_TRY(alert.emit_on_window_close, parse_emit_on_window_close(in));
     } else if (alert.options.empty() && in.take_words("with")) {
@@ -95,6 +97,7 @@ Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState&
     } else {
       WEIR_TRY(const bool is_policy, alert.notifications.empty() ? Result<bool>(false) : parse_policy_clause(in, alert));
       if (!is_policy) break;
+      alert.delivery_clauses.push_back(in.since(clause));
     }
   }
   if (in.peek().kind != TokenKind::kEnd && !in.is_at_symbol(";"))

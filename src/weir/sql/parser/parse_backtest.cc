@@ -18,7 +18,7 @@ Result<Statement> parse_backtest(TokenStream& in, ParseState& state) {
                          next.is_word("since") || next.is_word("until") || next.is_word("limit") || next.is_word("order");
   const bool is_at_period = (in.is_at("since") || in.is_at("until")) && !ends_name;
   if (!is_at_definition() && !is_at_period && !in.is_at("limit") && !in.is_at("order")) {
-    WEIR_TRY(backtest.alert.name, parse_object_name(in, "an alert name, or AS and a query"));
+    WEIR_TRY(backtest.alert.name, parse_object_name(in, "an alert name, or AS and a query", NameUse::Role::kRead));
   }
   state.is_stored_query = false;
   for (const auto& [word, value] :

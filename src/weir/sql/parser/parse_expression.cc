@@ -33,9 +33,17 @@ Result<ExprPtr> parse_is_test(TokenStream& in, ParseState& state, ExprPtr left) 
   return finish_expr(in, std::move(expr));
 }
 
+Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr value, const Identifier& comparison);
+
 // [NOT] BETWEEN, IN, LIKE.
 Result<ExprPtr> parse_range_predicate(TokenStream& in, ParseState& state, ExprPtr left, bool is_negated) {
   const Token& what = in.take();
+  if ((what.text == "like" || what.text == "ilike") && (in.is_at("any") || in.is_at("all") || in.is_at("some"))) {
+    const Identifier comparison{fmt::format("{}~~{}", is_negated ? "!" : "", what.text == "ilike" ? "*" : ""), what.at};
+    WEIR_TRY(ExprPtr quantified, parse_quantified(in, state, std::move(left), comparison));
+    quantified->has_last = true;  // earlier planner versions accept only the operators
+    return quantified;
+  }
   const bool is_in = what.text == "in";
   if (what.text == "similar") WEIR_CHECK(in.expect_words("to"));
   ExprPtr expr = make_expr(is_in ? Expr::Kind::kIn : what.text == "between" ? Expr::Kind::kBetween : Expr::Kind::kLike, left->at);
@@ -101,9 +109,6 @@ Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr val
   expr->operands.push_back(std::move(value));
   if (is_query) {
     expr->is_negated = is_all;
-    if (comparison.text != (is_all ? "<>" : "="))
-      return in.text().error_at(comparison.at, SqlState::kFeatureNotSupported,
-                                "only = ANY and <> ALL are supported with a subquery", "compare with the subquery's min or max");
     WEIR_TRY(Select inner, parse_subquery(in, state));
     expr->query = std::make_shared<Select>(std::move(inner));
     return finish_expr(in, std::move(expr));

@@ -138,7 +138,7 @@ Result<CreateFunctionStatement> parse_create_function(TokenStream& in, CreateMod
   WEIR_TRY(function.name, parse_object_name(in, "a function name"));
   // Such keywords, as in trim(...), are parsed to calls with that name.
   if (function.name.text.contains('(') ||
-      columnar::keyword_category(function.name.text) != columnar::KeywordCategory::kUnreserved)
+      columnar::keyword_category(function.name.bare()) != columnar::KeywordCategory::kUnreserved)
     return in.text().error_at(function.name.at, SqlState::kInvalidName, "a function name cannot be a keyword or contain \"(\"");
   WEIR_TRY(function.parameters, parse_function_parameters(in, function.name));
   WEIR_CHECK(in.expect_words("returns"));

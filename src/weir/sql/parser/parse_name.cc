@@ -1,10 +1,12 @@
-// Parses the names of objects, with their optional database and schema. This is the only place that resolves a qualifier.
+// Parses the names of objects, with their optional database and schema. Unqualified names are resolved by names/resolved_text.h.
 #include <string>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/sql/parser/grammar.h"
+#include "weir/sql/schema_names.h"
 
 namespace weir::sql {
 namespace {
@@ -25,26 +27,42 @@ Result<void> skip_database_name(TokenStream& in, bool is_column = false) {
   return {};
 }
 
-// Consumes an optional "public.", and fails for any other schema.
-Result<void> skip_public_schema(TokenStream& in) {
-  if (!is_name_token(in.peek()) || !in.peek(1).is_symbol(".")) return {};
-  if (in.peek().text != "public") {
-    return in.error_at(in.peek(), SqlState::kInvalidSchemaName,
-                       fmt::format("cannot create, alter or drop objects in schema \"{}\"", in.peek().text),
-                       "use the schema public, or an unqualified name");
-  }
-  in.skip(2);
-  return {};
+// As in PostgreSQL, a reserved word needs no quotes after a qualifier: shop.order.
+Result<Identifier> parse_name_after_dot(TokenStream& in) {
+  return in.peek().kind == TokenKind::kName ? identifier_of(in.take()) : in.expect_name("a name");
 }
 
 }  // namespace
 
-Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected) {
+void note_name(const TokenStream& in, const Identifier& name, NameUse::Role role) {
+  if (in.text().names() != nullptr) in.text().names()->push_back({name, role});
+}
+
+Identifier qualified_by(const Identifier& schema, Identifier name) {
+  name.at.begin = schema.at.begin;
+  name.is_quoted = false;
+  name.is_qualified = true;
+  if (schema.text == kPublicSchema) return name;
+  name.text.insert(0, schema.text + ".");
+  name.schema_bytes = static_cast<uint32_t>(schema.text.size());
+  return name;
+}
+
+Result<Identifier> parse_object_name(TokenStream& in, std::string_view expected, NameUse::Role role) {
   const Span begin = in.peek().at;
   WEIR_CHECK(skip_database_name(in));
-  WEIR_CHECK(skip_public_schema(in));
   WEIR_TRY(Identifier name, in.expect_name(expected));
+  if (in.take_symbol(".")) {
+    if (is_system_schema(name.text)) {
+      return in.text().error_at(name.at, SqlState::kInvalidSchemaName,
+                                fmt::format("cannot create, alter or drop objects in schema \"{}\"", name.text),
+                                "use another schema, or an unqualified name");
+    }
+    WEIR_TRY(Identifier part, parse_name_after_dot(in));
+    name = qualified_by(name, std::move(part));
+  }
   name.at = in.since(begin);
+  note_name(in, name, role);
   return name;
 }
 
@@ -57,31 +75,40 @@ bool is_at_source_action(const TokenStream& in, std::string_view action) {
 
 Result<std::pair<Identifier, Identifier>> parse_qualified_column(TokenStream& in) {
   WEIR_CHECK(skip_database_name(in, true));
-  if (in.peek(3).is_symbol(".")) WEIR_CHECK(skip_public_schema(in));
+  const bool has_schema = in.peek(3).is_symbol(".");
   WEIR_TRY(Identifier relation, in.expect_name("a relation"));
+  if (has_schema && in.take_symbol(".")) {
+    WEIR_TRY(Identifier part, parse_name_after_dot(in));
+    relation = qualified_by(relation, std::move(part));
+  }
+  note_name(in, relation, NameUse::Role::kChanged);
   WEIR_CHECK(in.expect_symbol("."));
   WEIR_TRY(Identifier column, in.expect_name("a column"));
   return std::pair(std::move(relation), std::move(column));
 }
 
-Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected) {
+Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected, NameUse::Role role) {
   const Span begin = in.peek().at;
   WEIR_CHECK(skip_database_name(in));
-  WEIR_TRY(Identifier word, in.expect_name(expected));
-  if (!in.is_at_symbol(".")) return word;
+  WEIR_TRY(const Identifier word, in.expect_name(expected));
+  if (!in.take_symbol(".")) {
+    if (!is_among(state.with_names, word.text)) note_name(in, word, role);
+    return word;
+  }
   const bool is_topic = word.text + "." == kTopicsSchema;
-  std::string text = word.text == "public" ? "" : word.text + ".";
-  // Topic names may contain dots.
-  for (bool is_first = true; (is_first || is_topic) && in.take_symbol("."); is_first = false) {
-    // As in PostgreSQL, a reserved word needs no quotes after a qualifier: shop.order.
-    WEIR_TRY(const Identifier part, in.peek().kind == TokenKind::kName ? identifier_of(in.take()) : in.expect_name("a name"));
-    text += (is_first ? "" : ".") + part.text;
+  WEIR_TRY(Identifier name, parse_name_after_dot(in));
+  while (is_topic && in.take_symbol(".")) {  // topic names may contain dots
+    WEIR_TRY(const Identifier part, parse_name_after_dot(in));
+    name.text += "." + part.text;
   }
   if (is_topic && in.is_at_symbol("-"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "a topic name that contains \"-\" must be quoted",
                        "for example: topics.\"my-topic\"");
-  if (is_topic && state.topics != nullptr) state.topics->push_back(text);
-  return Identifier{std::move(text), in.since(begin)};
+  name = qualified_by(word, std::move(name));
+  name.at = in.since(begin);
+  if (is_topic && state.topics != nullptr) state.topics->push_back(name.text);
+  note_name(in, name, role);
+  return name;
 }
 
 }  // namespace weir::sql

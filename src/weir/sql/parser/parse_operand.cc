@@ -7,6 +7,7 @@
 #include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/unsupported_syntax.h"
+#include "weir/sql/schema_names.h"
 
 namespace weir::sql {
 
@@ -62,12 +63,16 @@ bool is_at_current_time(const TokenStream& in, const ParseState& state) {
   constexpr std::string_view kWords[] = {"current_timestamp", "current_date", "localtimestamp", "localtime"};
   constexpr std::string_view kCalls[] = {"now", "transaction_timestamp", "statement_timestamp", "clock_timestamp"};
   const auto is_here = [&](std::string_view word) { return in.is_at(word); };
-  return (!state.is_stored_query || state.allows_now) &&
+  return (!state.is_stored_query || state.allows_now || state.clock_error != nullptr) &&
          (std::ranges::any_of(kWords, is_here) ||
           (std::ranges::any_of(kCalls, is_here) && in.peek(1).is_symbol("(") && in.peek(2).is_symbol(")")));
 }
 
-Result<ExprPtr> parse_current_time(TokenStream& in) {
+Result<ExprPtr> parse_current_time(TokenStream& in, const ParseState& state) {
+  if (state.clock_error != nullptr && !*state.clock_error && !state.allows_now) {
+    if (const UnsupportedSyntax* const known = unsupported_expression(in.rest()))
+      *state.clock_error = in.error_at(in.peek(), known->state, known->summary, known->hint).error();
+  }
   ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
   expr->words.push_back(identifier_of(in.take()));
   if (in.take_symbol("(")) {
@@ -92,6 +97,15 @@ Result<ExprPtr> parse_parenthesized(TokenStream& in, ParseState& state) {
     row->operands.push_back(std::move(next));
   }
   WEIR_CHECK(in.expect_list_end());
+  if (!in.is_at("overlaps") || row->operands.size() != 2) return finish_expr(in, std::move(row));
+  row->kind = Expr::Kind::kCall;  // (a, b) OVERLAPS (c, d)
+  row->has_last = true;
+  row->words.push_back(identifier_of(in.take()));
+  for (const std::string_view before : {"(", ","}) {
+    WEIR_CHECK(in.expect_symbol(before));
+    WEIR_TRY(row->operands.emplace_back(), parse_expression(in, state));
+  }
+  WEIR_CHECK(in.expect_symbol(")"));
   return finish_expr(in, std::move(row));
 }
 
@@ -254,18 +268,19 @@ Result<ExprPtr> parse_column_reference(TokenStream& in, ParseState& state) {
     if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName) return in.unexpected("a column or *");
     expr->words.push_back(identifier_of(in.take()));
   }
-  if (in.is_at_symbol("(")) {
-    // Drivers qualify functions with their schema.
-    const std::string& schema = expr->words[0].text;
-    const bool is_ours =
-        expr->words.size() == 2 && (schema == "pg_catalog" || schema == "information_schema" || schema == "public");
-    if (!is_ours)
-      return in.error_at(in.peek(), SqlState::kInvalidSchemaName, "functions cannot be qualified with this schema",
-                         "use the unqualified function name");
-    in.put_back();
-    return parse_call(in, state);
-  }
-  return finish_expr(in, std::move(expr));
+  if (!in.is_at_symbol("(") || expr->kind == Expr::Kind::kStar) return finish_expr(in, std::move(expr));
+  std::vector<Identifier>& words = expr->words;
+  if (words.size() == 3 && words[0].text == "weir") words.erase(words.begin());
+  if (words.size() != 2)
+    return in.error_at(in.peek(), SqlState::kInvalidSchemaName, "functions cannot be qualified with this schema",
+                       "use the unqualified function name");
+  in.put_back();
+  WEIR_TRY(ExprPtr call, parse_call(in, state));
+  // Drivers qualify built-in functions with their schema.
+  if (words[0].text == "pg_catalog" || words[0].text == "information_schema" || words[0].text == kPublicSchema) return call;
+  call->words[0] = qualified_by(words[0], std::move(call->words[0]));
+  call->at.begin = expr->at.begin;
+  return call;
 }
 
 Result<ExprPtr> parse_cast(TokenStream& in, ParseState& state) {
@@ -370,7 +385,7 @@ Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr)
 
 Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
   const Token& here = in.peek();
-  if (is_at_current_time(in, state)) return parse_current_time(in);
+  if (is_at_current_time(in, state)) return parse_current_time(in, state);
   if (state.variables != nullptr && here.is_symbol(":")) return parse_variable_reference(in, state);
   if (const UnsupportedSyntax* known = unsupported_expression(in.rest()))
     return in.error_at(here, known->state, known->summary, known->hint);
@@ -410,7 +425,10 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
   if (here.kind == TokenKind::kName || here.kind == TokenKind::kQuotedName) {
     const columnar::KeywordCategory kind =
         here.kind == TokenKind::kName ? columnar::keyword_category(here.text) : columnar::KeywordCategory::kUnreserved;
-    if (in.peek(1).is_symbol("(") && kind != columnar::KeywordCategory::kReserved) return parse_call(in, state);
+    if (in.peek(1).is_symbol("(") && kind != columnar::KeywordCategory::kReserved) {
+      note_name(in, identifier_of(here), NameUse::Role::kCalled);
+      return parse_call(in, state);
+    }
     if (kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName)
       return parse_column_reference(in, state);
   }

@@ -76,8 +76,13 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFun
   relation.window_function = function;
   if (in.is_at("table"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink syntax and are not supported", example);
-  WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
-  WEIR_CHECK(parse_column_clauses(in, relation));
+  if (in.is_at_symbol("(")) {
+    WEIR_TRY(Select query, parse_subquery(in, state));
+    relation.query = std::make_unique<Select>(std::move(query));
+  } else {
+    WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
+    WEIR_CHECK(parse_column_clauses(in, relation));
+  }
   WEIR_CHECK(in.expect_symbol(","));
   if (in.is_at("descriptor"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink syntax and is not supported",
@@ -174,8 +179,7 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
                          "use FROM TUMBLE(relation, time_column, INTERVAL '1 hour')");
     }
     in.take_words("only");
-    const bool is_function =
-        in.peek(1).is_symbol("(") || (in.is_at("pg_catalog") && in.peek(1).is_symbol(".") && in.peek(3).is_symbol("("));
+    const bool is_function = in.peek(1).is_symbol("(") || (in.peek(1).is_symbol(".") && in.peek(3).is_symbol("("));
     if (is_function) {
       WEIR_TRY(relation, parse_function_relation(in, state));
     } else {

@@ -22,6 +22,7 @@ Result<void> parse_with_clause(TokenStream& in, ParseState& state, std::vector<N
     if (!in.is_at_symbol("(")) return in.unexpected("(SELECT ...)");
     WEIR_TRY(Select inner, parse_subquery(in, state));
     one.query = std::make_unique<Select>(std::move(inner));
+    state.with_names.push_back(one.name.text);
     with.push_back(std::move(one));
   } while (in.take_symbol(","));
   return {};
@@ -82,7 +83,7 @@ Result<Select> parse_select(TokenStream& in, ParseState& state) {
   if (in.take_words("from")) {
     WEIR_TRY(query.from, parse_from_list(in, state));
     state.expected_next = "WHERE, GROUP BY or end of statement";
-  } else if (state.is_stored_query && state.depth == 0) {
+  } else if (state.is_stored_query && state.depth == 0 && state.clock_error == nullptr) {  // not a plain view
     return in.unexpected("\",\" or FROM");
   } else {
     state.expected_next = "\",\", FROM or end of statement";
@@ -215,6 +216,7 @@ Result<Select> parse_query(TokenStream& in, ParseState& state) {
   WEIR_TRY(Select query, parse_set_operation(in, state, SetOperation::kUnion));
   // (SELECT ... LIMIT 5) ORDER BY a is one query, as in PostgreSQL.
   WEIR_CHECK(parse_order_and_limit(in, state, query));
+  state.with_names.resize(state.with_names.size() - names.size());
   if (!names.empty() && !query.with.empty())
     return in.text().error_at(begin, SqlState::kSyntaxError, "multiple WITH clauses not allowed",
                               "combine them into one WITH clause");

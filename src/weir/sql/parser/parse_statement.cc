@@ -26,14 +26,15 @@ Result<Statement> parse_drop(TokenStream& in) {
   ParseState no_topics;
   in.take();
   DropStatement drop;
-  WEIR_TRY(drop.kind, parse_object_kind(in, false));
+  WEIR_TRY(drop.kind, in.take_words("schema") ? Result<std::string>("schema") : parse_object_kind(in, false));
   if (in.take_words("if")) {
     WEIR_CHECK(in.expect_words("exists"));
     drop.if_exists = true;
   }
   do {
-    WEIR_TRY(Identifier word,
-             drop.kind == "function" ? parse_name_of_kind(in, drop.kind) : parse_relation_name(in, no_topics, "a name"));
+    WEIR_TRY(Identifier word, drop.kind == "function" ? parse_name_of_kind(in, drop.kind)
+                              : drop.kind == "schema" ? in.expect_name("a schema name")
+                                                      : parse_relation_name(in, no_topics, "a name", NameUse::Role::kChanged));
     drop.names.push_back(std::move(word));
   } while (in.take_symbol(","));
   drop.is_cascade = in.take_words("cascade");
@@ -41,7 +42,7 @@ Result<Statement> parse_drop(TokenStream& in) {
   if (drop.is_cascade && in.is_at("force"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "CASCADE and FORCE cannot be combined",
                        "CASCADE drops dependent objects, and FORCE stops them");
-  drop.is_forced = in.take_words("force");
+  drop.is_forced = drop.kind != "schema" && in.take_words("force");
   Statement statement;
   statement.what = std::move(drop);
   return statement;
@@ -208,6 +209,8 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
                                                                  : parse_relation_name(in, state, "a name"));
   } else if (in.take_words("connectors")) {
     show.kind = "connector";
+  } else if (in.take_words("schemas")) {
+    show.kind = "schema";
   } else if (in.take_words("jobs")) {
     show.kind = "job";
   } else if (in.take_words("warnings")) {
@@ -270,10 +273,10 @@ Result<CreateIndexStatement> parse_create_index(TokenStream& in, ParseState& sta
   index.creation = creation;
   index.name.at = in.peek().at;
   if (!in.is_at("on")) {
-    WEIR_TRY(index.name, in.expect_name("an index name or ON"));
+    WEIR_TRY(index.name, parse_object_name(in, "an index name or ON"));
   }
   WEIR_CHECK(in.expect_words("on"));
-  WEIR_TRY(index.view, parse_relation_name(in, state, "a table or a materialized view"));
+  WEIR_TRY(index.view, parse_relation_name(in, state, "a table or a materialized view", NameUse::Role::kChanged));
   if (in.take_words("using") && !in.take_words("btree")) {
     return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "btree is the only index method", "remove the USING clause");
   }
@@ -322,6 +325,7 @@ Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in) {
 Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
+  if (is_at_access_statement(in)) return parse_access_statement(in);
   if (in.is_at("alter") && in.peek(1).is_word("job")) return parse_move_job(in);
   if (in.take_words("alter warning")) return parse_alter_warning(in);
   if (in.is_at("restore")) return parse_restore_catalog(in);
@@ -407,6 +411,9 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     view.creation = creation;
     WEIR_TRY(view.name, parse_object_name(in, "a view name"));
     WEIR_TRY(view.column_names, parse_column_names(in));
+    if (in.is_at("with") && !view.is_materialized && in.peek(2).is_word("security_barrier"))
+      return in.error_at(in.peek(2), SqlState::kFeatureNotSupported, "security_barrier is not supported",
+                         "a reader of a plain view needs access to its inputs; share a materialized view instead");
     if (in.is_at("with") && !view.is_materialized)
       return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "view options are not supported",
                          "a plain view has no state; set them on the materialized view, sink or alert that reads it");
@@ -414,7 +421,10 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
       WEIR_TRY(view.options, parse_options(in, "ttl, allowed_lateness"));
     }
     WEIR_CHECK(in.expect_words("as"));
-    WEIR_TRY(view.query, parse_query(in, state));
+    if (!view.is_materialized) state.clock_error = &view.clock_error;
+    Result<Select> query = parse_query(in, state);
+    state.clock_error = nullptr;
+    WEIR_TRY(view.query, std::move(query));
     if (view.is_materialized) {
       WEIR_TRY(view.emit_on_window_close, parse_emit_on_window_close(in));
     }

@@ -205,7 +205,7 @@ Result<Statement> parse_copy_from(TokenStream& in, ParseState& state) {
   InsertStatement copy;
   copy.is_copy = true;
   if (!in.is_at_symbol("(")) {
-    WEIR_TRY(copy.table, parse_relation_name(in, state, "a table"));
+    WEIR_TRY(copy.table, parse_relation_name(in, state, "a table", NameUse::Role::kChanged));
     WEIR_TRY(copy.columns, parse_column_names(in));
   }
   if (!in.take_words("from stdin") || copy.table.text.empty())
@@ -224,7 +224,7 @@ Result<Statement> parse_truncate(TokenStream& in, ParseState& state) {
   in.take_words("only");
   UpdateStatement truncate;
   truncate.is_delete = truncate.is_truncate = true;
-  WEIR_TRY(truncate.table, parse_relation_name(in, state, "a table"));
+  WEIR_TRY(truncate.table, parse_relation_name(in, state, "a table", NameUse::Role::kChanged));
   if (in.is_at_symbol(","))
     return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "TRUNCATE of several tables is not supported",
                        "use one statement for each table");
@@ -236,7 +236,7 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
   in.take();
   InsertStatement insert;
   WEIR_CHECK(in.expect_words("into"));
-  WEIR_TRY(insert.table, parse_relation_name(in, state, "a table"));
+  WEIR_TRY(insert.table, parse_relation_name(in, state, "a table", NameUse::Role::kChanged));
   if (in.is_at_symbol("(") && !in.peek(1).is_word("select") && !in.peek(1).is_word("with")) {
     in.take();
     do {
@@ -281,7 +281,7 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   } else {
     in.take();
   }
-  WEIR_TRY(update.table, parse_relation_name(in, state, "a table"));
+  WEIR_TRY(update.table, parse_relation_name(in, state, "a table", NameUse::Role::kChanged));
   if (!in.is_at("set")) {  // SET would also be a valid alias
     WEIR_TRY(query.from.alias, parse_alias(in));
   }

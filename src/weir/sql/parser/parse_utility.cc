@@ -1,4 +1,4 @@
-// Parses ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA, REFRESH MATERIALIZED VIEW, ALTER JOB and RESTORE CATALOG.
+// Parses ALTER ... RENAME TO and SET SCHEMA, COMMENT ON, CREATE SCHEMA, REFRESH MATERIALIZED VIEW, ALTER JOB and RESTORE CATALOG.
 #include <algorithm>
 #include <span>
 #include <tuple>
@@ -12,8 +12,10 @@ bool is_at_rename(const TokenStream& in) {
   if (!in.is_at("alter")) return false;
   const std::span<const Token> ahead = in.rest();
   const auto end = std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";"); });
-  return std::adjacent_find(ahead.begin(), end,
-                            [](const Token& a, const Token& b) { return a.is_word("rename") && b.is_word("to"); }) != end;
+  const auto renames = [](const Token& a, const Token& b) {
+    return (a.is_word("rename") && b.is_word("to")) || (a.is_word("set") && b.is_word("schema"));
+  };
+  return std::adjacent_find(ahead.begin(), end, renames) != end;
 }
 
 Result<Statement> parse_rename(TokenStream& in) {
@@ -23,7 +25,8 @@ Result<Statement> parse_rename(TokenStream& in) {
   rename.if_exists = in.take_words("if exists");
   in.take_words("only");
   WEIR_TRY(rename.name, parse_name_of_kind(in, rename.kind));
-  WEIR_CHECK(in.expect_words("rename to"));
+  rename.sets_schema = in.take_words("set schema");
+  if (!rename.sets_schema) WEIR_CHECK(in.expect_words("rename to"));
   WEIR_TRY(rename.new_name, in.expect_name("the new name"));
   Statement statement;
   statement.what = std::move(rename);
@@ -66,7 +69,7 @@ Result<Statement> parse_refresh_view(TokenStream& in) {
   WEIR_CHECK(in.expect_words("materialized view"));
   in.take_words("concurrently");  // readers are never blocked
   RefreshViewStatement refresh;
-  WEIR_TRY(refresh.view, parse_object_name(in, "a materialized view"));
+  WEIR_TRY(refresh.view, parse_object_name(in, "a materialized view", NameUse::Role::kRead));
   in.take_words("with data");
   Statement statement;
   statement.what = std::move(refresh);

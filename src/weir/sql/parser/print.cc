@@ -103,6 +103,8 @@ std::string print_special_call(const Expr& expr) {
     return fmt::format("extract({} FROM {})", print_string(expr.operands[0]->words[0].text), print(*expr.operands[1]));
   if (name == "position") return fmt::format("position({} IN {})", print(*expr.operands[0]), print(*expr.operands[1]));
   const std::string first = print(*expr.operands[0]);
+  if (name == "overlaps")
+    return fmt::format("(({}, {}) OVERLAPS ({}))", first, print(*expr.operands[1]), print_list(expr.operands, 2));
   const std::string side = expr.words.size() > 1 ? expr.words[1].text + " " : "";
   if (expr.operands.size() == 1) return fmt::format("{}({}FROM {})", name, side, first);
   const std::string last = expr.operands.size() > 2 ? " FOR " + print(*expr.operands[2]) : "";
@@ -168,6 +170,10 @@ std::string print_name(std::string_view name) {
 }
 
 std::string print_quoted_name(std::string_view name) { return doubled(name, '"'); }
+
+std::string print_object_name(std::string_view schema, std::string_view name) {
+  return schema.empty() ? print_name(name) : print_name(schema) + "." + print_name(name.substr(schema.size() + 1));
+}
 
 std::string print_string(std::string_view text) { return doubled(text, '\''); }
 

@@ -16,6 +16,8 @@ std::string print(const std::vector<OrderItem>& order);  // without ORDER BY
 // Adds double quotes if the name needs them.
 std::string print_name(std::string_view name);
 std::string print_quoted_name(std::string_view name);
+// The name of an object, which begins with `schema` and a dot unless that is empty.
+std::string print_object_name(std::string_view schema, std::string_view name);
 // Prints a string literal.
 std::string print_string(std::string_view text);
 

@@ -38,8 +38,8 @@ std::string print_join(const Join& join) {
 }
 
 std::string print_time_window(const Relation& from) {
-  std::string out = fmt::format("{}({}, {}", syntax_of(from.window_function).word, print_name(from.name.text),
-                                print_name(from.time_column.text));
+  const std::string input = from.query != nullptr ? fmt::format("({})", print(*from.query)) : print_name(from.name.text);
+  std::string out = fmt::format("{}({}, {}", syntax_of(from.window_function).word, input, print_name(from.time_column.text));
   for (const Expr* const argument : {from.slide.get(), from.window.get()}) {
     if (argument != nullptr) out += ", " + print(*argument);
   }
@@ -69,7 +69,7 @@ std::string print_relation(const Relation& from) {
   std::string out;
   if (from.join != nullptr)
     out = print_join(*from.join);
-  else if (from.query != nullptr)
+  else if (from.query != nullptr && from.window == nullptr)
     out = fmt::format("{}({})", from.is_lateral ? "LATERAL " : "", print(*from.query));
   else if (from.function != nullptr)
     out = print(*from.function) + (from.has_ordinal ? " WITH ORDINALITY" : "");

@@ -19,6 +19,19 @@ struct Identifier {
   std::string text;
   Span at;
   bool is_quoted = false;
+  // For the names of objects. `text` then begins with the schema and a dot, unless the schema is public.
+  bool is_qualified = false;
+  uint32_t schema_bytes = 0;
+
+  std::string_view schema() const { return std::string_view(text).substr(0, schema_bytes); }
+  std::string_view bare() const { return std::string_view(text).substr(schema_bytes == 0 ? 0 : schema_bytes + 1); }
+};
+
+// A place where a statement names an object. See SourceText::names().
+struct NameUse {
+  enum class Role : uint8_t { kRead, kChanged, kCalled };
+  Identifier name;
+  Role role = Role::kRead;
 };
 
 // A type such as numeric(10,2). `name` is lowercase with single spaces ("double precision"); `parameters` are as written.

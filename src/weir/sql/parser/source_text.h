@@ -19,6 +19,7 @@ struct Span {
 };
 
 class PlanningBudget;
+struct NameUse;  // query_syntax.h
 
 class SourceText {
  public:
@@ -37,6 +38,10 @@ class SourceText {
   PlanningBudget* budget() const { return budget_; }
   void set_budget(PlanningBudget* budget) { budget_ = budget; }
 
+  // Unless it is null, the parser appends each name of an object, except those of WITH queries and of qualified calls.
+  std::vector<NameUse>* names() const { return names_; }
+  void set_names(std::vector<NameUse>* names) { names_ = names; }
+
   std::string_view all() const { return text_; }
   std::string_view at(Span span) const { return text_.substr(span.begin, span.end - span.begin); }
   // Builds an error with a SqlDetail. Its message has the summary, the source line, a caret and `hint`.
@@ -54,6 +59,7 @@ class SourceText {
   columnar::TimestampUs now_;
   std::string_view user_;
   PlanningBudget* budget_ = nullptr;
+  std::vector<NameUse>* names_ = nullptr;
 };
 
 // The error's message without the quoted line and the hint.

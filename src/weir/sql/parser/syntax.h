@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "weir/sql/access_change.h"
 #include "weir/sql/parser/query_syntax.h"
 #include "weir/sql/version_action.h"
 
@@ -130,6 +131,7 @@ struct CreateViewStatement {
   bool is_materialized = false;
   CreateMode creation = CreateMode::kPlain;
   std::vector<Identifier> column_names = {};
+  std::optional<Error> clock_error = {};  // a plain view uses the current time where only a query can
 };
 struct CreateSinkStatement {
   Identifier name;
@@ -157,6 +159,7 @@ struct CreateAlertStatement {
   std::optional<Identifier> group_wait;
   std::optional<Identifier> hourly_limit;  // a number as written
   CreateMode creation = CreateMode::kPlain;
+  std::vector<Span> delivery_clauses = {};  // NOTIFY, and the clauses that require it
 };
 struct ColumnValues {
   Identifier column;
@@ -236,7 +239,7 @@ struct SubscribeStatement {
   std::vector<Option> options;
 };
 struct DropStatement {
-  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink"
+  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "schema"
   std::vector<Identifier> names;
   bool if_exists = false;
   bool is_cascade = false;
@@ -281,12 +284,13 @@ struct SnapshotStatement {
   Identifier source;
   Identifier table;
 };
-// ALTER ... RENAME TO
+// ALTER ... RENAME TO or SET SCHEMA
 struct RenameStatement {
   std::string kind;  // as in DropStatement
   Identifier name;
   Identifier new_name;
   bool if_exists = false;
+  bool sets_schema = false;  // `new_name` is the schema
 };
 struct CommentStatement {
   std::string kind;  // as in DropStatement; empty for a column
@@ -297,6 +301,10 @@ struct CommentStatement {
 struct CreateSchemaStatement {
   Identifier name;
   bool if_not_exists = false;
+};
+struct AccessStatement {
+  AccessChange change;  // without its names
+  std::vector<Identifier> names;
 };
 struct RefreshViewStatement {
   Identifier view;
@@ -333,7 +341,8 @@ struct Statement {
                OwnerStatement, PauseStatement, WarningStatement, VersionStatement, CreateConnectorStatement, SnapshotStatement,
                CreateIndexStatement, RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement,
                CommentStatement, CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement,
-               CreateDashboardStatement, CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement>
+               CreateDashboardStatement, CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement,
+               AccessStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

@@ -11,11 +11,10 @@ constexpr std::string_view kClockHint =
 
 constexpr UnsupportedSyntax kStatements[] = {
     {"table", "TABLE is not supported", "use SELECT * FROM name"},
-    {"drop schema", "DROP SCHEMA is not supported", "drop the objects"},
     {"drop stream", "DROP STREAM is ksqlDB syntax and is not supported", "use DROP SOURCE name", SqlState::kSyntaxError},
     {"alter",
-     "ALTER supports only the columns and keys of tables, RENAME TO, OWNER TO, PAUSE, RESUME, ACCEPT, REVERT, REBUILD, DISCARD, "
-     "REFRESH and SNAPSHOT",
+     "ALTER supports only the columns and keys of tables, RENAME TO, SET SCHEMA, OWNER TO, PAUSE, RESUME, ACCEPT, REVERT, "
+     "REBUILD, DISCARD, REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
     {"begin", "transactions are not supported", "statements sent in one request are applied together"},
     {"start", "transactions are not supported", "statements sent in one request are applied together"},
@@ -35,7 +34,7 @@ constexpr UnsupportedSyntax kCreations[] = {
     {"temporary", "temporary objects are not supported", "create an ordinary object, and drop it afterward"},
     {"temp", "temporary objects are not supported", "create an ordinary object, and drop it afterward"},
     {"unlogged", "unlogged tables are not supported", "remove UNLOGGED"},
-    {"database", "multiple databases are not supported", "use unqualified names"},
+    {"database", "multiple databases are not supported", "use CREATE SCHEMA"},
 };
 
 constexpr UnsupportedSyntax kClauses[] = {

@@ -1,6 +1,8 @@
 // Casts to and from the OID alias types, such as regclass.
 #include <algorithm>
+#include <iterator>
 
+#include "weir/base/is_among.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
 #include "weir/sql/optimizer/steps.h"
@@ -37,6 +39,16 @@ class OidOfName final : public columnar::Lookup {
  public:
   OidOfName(const Catalog& catalog, OidAlias what) : oids_(catalog), what_(what) {}
   Result<Value> find(std::span<const Value> arguments) const override {
+    if (arguments[0].type.kind == TypeKind::kArray) {
+      const columnar::ColumnPtr names = columnar::elements_of(std::get<std::string>(arguments[0].datum), TypeKind::kText);
+      columnar::ColumnBuilder numbers({TypeKind::kBigint});
+      for (uint32_t row = 0; row < names->rows; ++row) {
+        const Value name = names->value(row);
+        WEIR_TRY(const Value number, name.is_null() ? Result<Value>(Value{{TypeKind::kBigint}, {}}) : find({&name, 1}));
+        numbers.add_value(number);
+      }
+      return Value{columnar::array_of(TypeKind::kBigint), columnar::array_from(*numbers.finish())};
+    }
     WEIR_TRY(const int64_t number, resolve_oid(what_, std::get<std::string>(arguments[0].datum), oids_));
     return Value{{.kind = TypeKind::kBigint, .oid_alias = what_}, number};
   }
@@ -83,18 +95,33 @@ bool is_text(const ExpressionPtr& value) {
   return value->type().kind == TypeKind::kText || value->type().kind == TypeKind::kUnknown;
 }
 
-// '{orders,payments}'::regclass[] is displayed as written. An array of OIDs is displayed as names.
-Result<ExpressionPtr> cast_array(const Catalog& catalog, const ExpressionPtr& value, OidAlias what) {
-  const Type type = value->type();
-  if (type.kind != TypeKind::kArray || !is_integer(type.element)) {
-    return columnar::make_cast(value, columnar::array_of(TypeKind::kText));
+// Whether `value` is an array of an OID alias type, such as regtype[]. It holds the names.
+bool is_name_array(const ExpressionPtr& value) {
+  return value->type().element == TypeKind::kText && value->type().oid_alias != OidAlias::kNone;
+}
+
+Result<ExpressionPtr> names_as_oids(const Catalog& catalog, const ExpressionPtr& names, OidAlias what) {
+  return columnar::make_lookup("oids", {names}, columnar::array_of(TypeKind::kBigint),
+                               std::make_shared<OidOfName>(catalog, what));
+}
+
+Result<ExpressionPtr> cast_array(const Catalog& catalog, ExpressionPtr value, OidAlias what) {
+  Type names = columnar::array_of(TypeKind::kText);
+  const bool is_resolved = catalog.rules().has_tool_queries;  // otherwise names stay as they are written
+  if (value->type().kind != TypeKind::kArray || !is_integer(value->type().element)) {
+    WEIR_TRY(value, columnar::make_cast(value, names));
+    if (!is_resolved) return value;
+    WEIR_TRY(value, names_as_oids(catalog, value, what));
   }
-  return columnar::make_lookup("names", {value}, columnar::array_of(TypeKind::kText), std::make_shared<NameOfOid>(catalog, what));
+  WEIR_TRY(value, columnar::make_lookup("names", {value}, names, std::make_shared<NameOfOid>(catalog, what)));
+  if (is_resolved) names.oid_alias = what;
+  return is_resolved ? columnar::make_cast(value, names) : value;
 }
 
 Result<ExpressionPtr> oid_as_name(const Catalog& catalog, const ExpressionPtr& value) {
   const OidAlias what = value->type().oid_alias;
   if (what == OidAlias::kNone) return value;
+  if (is_name_array(value)) return columnar::make_cast(value, columnar::array_of(TypeKind::kText));
   if (what == OidAlias::kVector)
     return columnar::make_lookup("text", {value}, {TypeKind::kText}, std::make_shared<TextOfVector>());
   return columnar::make_lookup("name", {value}, {TypeKind::kText}, std::make_shared<NameOfOid>(catalog, what));
@@ -114,6 +141,22 @@ Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::Pla
     WEIR_TRY(columns[i], oid_as_name(catalog, columns[i]));
   }
   return mapped(std::move(plan), std::move(columns), std::move(names));
+}
+
+Result<void> convert_oid_arguments(const Catalog& catalog, std::string_view function, std::vector<ExpressionPtr>& arguments) {
+  const auto has_alias = [](const ExpressionPtr& value) { return value->type().oid_alias != OidAlias::kNone; };
+  if (std::ranges::none_of(arguments, has_alias)) return {};
+  const auto is_array = [](const ExpressionPtr& value) { return value->type().kind == TypeKind::kArray; };
+  if (function == "any" && is_name_array(arguments[1]) && is_integer(arguments[0]->type().kind)) {
+    WEIR_TRY(arguments[1], names_as_oids(catalog, arguments[1], arguments[1]->type().oid_alias));
+  }
+  constexpr std::string_view kPrinting[] = {"concat", "concat_ws", "format", "quote_literal"};
+  if (is_among(kPrinting, function) || (function == "||" && std::ranges::none_of(arguments, is_array))) {
+    for (ExpressionPtr& argument : arguments) {
+      WEIR_TRY(argument, oid_as_name(catalog, argument));
+    }
+  }
+  return {};
 }
 
 Result<ExpressionPtr> bind_catalog_cast(const Catalog& catalog, const ExpressionPtr& value, std::string_view type) {
@@ -137,7 +180,8 @@ Result<ExpressionPtr> bind_catalog_cast(const Catalog& catalog, const Expression
     WEIR_TRY(ExpressionPtr text, columnar::make_cast(value, {TypeKind::kText}));
     return columnar::make_call("left", {std::move(text), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})});
   }
-  const bool has_name = value->type().oid_alias != OidAlias::kNone;
+  if (is_name_array(value) && is_array && type == "oid") return names_as_oids(catalog, value, value->type().oid_alias);
+  const bool has_name = value->type().oid_alias != OidAlias::kNone && !is_name_array(value);
   if (has_name && !is_array && columnar::find_type_kind(type) == TypeKind::kText) return oid_as_name(catalog, value);
   const auto plain = std::ranges::find(kPlainTypes, type, &std::pair<std::string_view, TypeKind>::first);
   if (plain == std::end(kPlainTypes)) return nullptr;

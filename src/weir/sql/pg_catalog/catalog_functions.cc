@@ -4,9 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
+#include "weir/columnar/hinted_error.h"
+#include "weir/sql/access_change.h"
 #include "weir/sql/function_tables.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/pg_catalog/object_names.h"
@@ -39,7 +42,7 @@ struct CatalogCall {
 };
 using CatalogEvaluator = Result<Found> (*)(const CatalogCall& call);
 
-std::string list_of_texts(std::initializer_list<std::string_view> texts) {
+std::string list_of_texts(const std::vector<std::string>& texts) {
   columnar::ColumnBuilder elements({TypeKind::kText});
   for (const std::string_view text : texts) elements.add_text(text);
   return columnar::array_from(*elements.finish());
@@ -108,7 +111,9 @@ Result<Found> type_name(const CatalogCall& call) {
 }
 Result<Found> type_is_visible(const CatalogCall& call) { return system_type(call.number(0)) == nullptr ? Found() : Found(true); }
 Result<Found> function_is_visible(const CatalogCall& call) {
-  return call.oids.function(call.number(0)) == nullptr ? Found() : Found(true);
+  const SystemFunction* const function = call.oids.function(call.number(0));
+  if (function == nullptr) return Found();
+  return Found(function->object == nullptr || is_among(call.oids.search_path(), call.oids.schema_of(*function).name));
 }
 Result<Found> function_arguments(const CatalogCall& call) {
   const SystemFunction* const function = call.oids.function(call.number(0));
@@ -158,12 +163,14 @@ Result<Found> encoding_number(const CatalogCall& call) {
   return Found(found == std::end(kEncodings) ? int64_t{-1} : int64_t{found - std::begin(kEncodings)});
 }
 Result<Found> owner_name(const CatalogCall& call) {
-  const auto role = std::ranges::find(system_roles(), call.number(0), &SystemRole::oid);
-  if (role != system_roles().end()) return Found(std::string(role->name));
+  const auto role = std::ranges::find(call.oids.roles(), call.number(0), &SystemRole::oid);
+  if (role != call.oids.roles().end()) return Found(std::string(role->name));
   return Found(fmt::format("unknown (OID={})", call.number(0)));
 }
 Result<Found> searched_schemas(const CatalogCall& call) {
-  return Found(call.boolean(0) ? list_of_texts({kCatalogSchema, "public"}) : list_of_texts({"public"}));
+  std::vector<std::string> schemas = call.oids.search_path();
+  if (call.boolean(0)) schemas.emplace(schemas.begin(), kCatalogSchema);
+  return Found(list_of_texts(schemas));
 }
 std::unexpected<Error> no_such_setting(std::string_view name) {
   return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
@@ -213,6 +220,19 @@ Result<Found> has_relation_privilege(const CatalogCall& call) {
 }
 Result<Found> has_privilege(const CatalogCall& call) { return is_allowed(call.text(call.arguments.size() - 1), false); }
 
+// Only the memberships of the current user are known. Everybody has the system roles.
+Result<Found> has_role(const CatalogCall& call) {
+  const int64_t role = call.number(call.arguments.size() - 2);
+  const auto name_of_role = [&](int64_t oid) {
+    const auto found = std::ranges::find(call.oids.roles(), oid, &SystemRole::oid);
+    return found == call.oids.roles().end() ? std::string_view() : found->name;
+  };
+  WEIR_TRY(Found allowed, has_privilege(call));
+  if (role <= kUserOid || (call.arguments.size() == 3 && call.number(0) == role)) return allowed;
+  const bool is_own = call.arguments.size() == 2 || name_of_role(call.number(0)) == call.oids.user();
+  return Found(is_own && call.oids.role_facts() != nullptr && is_among(call.oids.role_facts()->own, name_of_role(role)));
+}
+
 constexpr Type kTextResult{TypeKind::kText}, kBigintResult{TypeKind::kBigint}, kIntegerResult{TypeKind::kInteger},
     kBooleanResult{TypeKind::kBoolean};
 constexpr Type kTextArrayResult{.kind = TypeKind::kArray, .element = TypeKind::kText};
@@ -242,6 +262,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"pg_relation_is_updatable", "rb", kIntegerResult, always_zero},
     {"pg_column_is_updatable", "rib", kBooleanResult, always_false},
     {"pg_relation_filenode", "r", kBigintResult, always_null},
+    {"pg_stat_get_numscans", "o", kBigintResult, always_null},  // scans are not counted
     {"row_security_active", "r", kBooleanResult, always_false},
 
     {"pg_get_indexdef", "o|ib", kTextResult, index_definition},
@@ -318,8 +339,8 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"has_database_privilege", "uas", kBooleanResult, has_privilege},
     {"has_language_privilege", "as", kBooleanResult, has_privilege},
     {"has_tablespace_privilege", "as", kBooleanResult, has_privilege},
-    {"pg_has_role", "us", kBooleanResult, has_privilege},
-    {"pg_has_role", "uus", kBooleanResult, has_privilege},
+    {"pg_has_role", "us", kBooleanResult, has_role},
+    {"pg_has_role", "uus", kBooleanResult, has_role},
 };
 
 class CatalogLookup final : public columnar::Lookup {
@@ -372,6 +393,11 @@ Result<ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_
     constexpr int64_t kUnknownOid = 705;
     return columnar::make_literal({oid_alias(OidAlias::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
   }
+  if (name == "acldefault") {  // the first call of pg_dump that fails. It would later need WITH RECURSIVE
+    return columnar::fail_with_hint(SqlState::kUndefinedFunction,
+                                    "function acldefault does not exist, so pg_dump is not supported",
+                                    "export rows with COPY name TO STDOUT, and definitions with SHOW CREATE");
+  }
   WEIR_TRY(ExpressionPtr of_session, bind_session_function(catalog, name, arguments));
   if (of_session != nullptr) return of_session;
   const auto matches = [&](const CatalogFunction& function) {
@@ -379,6 +405,7 @@ Result<ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_
   };
   const auto function = std::ranges::find_if(kCatalogFunctions, matches);
   if (function == std::end(kCatalogFunctions)) return nullptr;
+  if (name == "pg_stat_get_numscans" && !catalog.rules().has_tool_queries) return nullptr;
   std::string letters(function->parameters);
   std::erase(letters, '|');
   std::vector<ExpressionPtr> taken;

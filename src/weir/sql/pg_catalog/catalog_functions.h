@@ -16,6 +16,10 @@ Result<columnar::ExpressionPtr> bind_catalog_function(const Catalog& catalog, st
 // CAST(value AS type) for catalog types, such as "regclass" and "regtype[]". Returns null for any other `type`.
 Result<columnar::ExpressionPtr> bind_catalog_cast(const Catalog& catalog, const columnar::ExpressionPtr& value,
                                                   std::string_view type);
+// Converts between OIDs and names where `function` needs it: 'a' || oid::regclass or, for the function "any",
+// oid = ANY ('{int4}'::regtype[]).
+Result<void> convert_oid_arguments(const Catalog& catalog, std::string_view function,
+                                   std::vector<columnar::ExpressionPtr>& arguments);
 // Converts the columns of an OID alias type, among the first `visible` columns of `plan`, to the names that clients display.
 Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible);
 

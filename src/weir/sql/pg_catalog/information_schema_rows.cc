@@ -1,6 +1,7 @@
 // Rows of information_schema, which presents the contents of pg_catalog in the terms of the SQL standard.
 #include <fmt/format.h>
 
+#include "weir/sql/access_change.h"
 #include "weir/sql/pg_catalog/system_rows.h"
 #include "weir/sql/pg_catalog/view_text.h"
 
@@ -102,13 +103,23 @@ void fill_privileges(const OidMap& oids, SystemRows& rows) {
     add_named(relation, rows).set("grantor", kOwner).set("grantee", kOwner).set("privilege_type", "SELECT");
     rows.set("is_grantable", "YES").set("with_hierarchy", "YES");
   }
+  if (oids.role_facts() == nullptr) return;
+  for (const RoleFacts::Grant& grant : oids.role_facts()->grants) {
+    const RelationEntry* const relation = oids.relation_of_object(grant.object);
+    if (relation == nullptr) continue;
+    const bool reads = grant.privilege == Privilege::kSelect;
+    add_named(*relation, rows).set("grantor", oids.user()).set("grantee", grant.grantee);
+    rows.set("privilege_type", reads ? "SELECT" : "INSERT").set("is_grantable", "NO").set("with_hierarchy", reads ? "YES" : "NO");
+  }
 }
 
 void fill_routines(const OidMap& oids, SystemRows& rows) {
   for (const SystemFunction& function : oids.user_functions()) {
-    rows.add().set("specific_catalog", kDatabase).set("specific_schema", "public");
+    rows.add().set("specific_catalog", kDatabase).set("specific_schema", oids.schema_of(function).name);
     rows.set("specific_name", std::string(function.name) + "_" + std::to_string(function.oid));
-    rows.set("routine_catalog", kDatabase).set("routine_schema", "public").set("routine_name", function.name);
+    rows.set("routine_catalog", kDatabase)
+        .set("routine_schema", oids.schema_of(function).name)
+        .set("routine_name", function.name);
     rows.set("routine_type", "FUNCTION").set("routine_body", "SQL").set("external_language", "SQL");
     rows.set("data_type", function.result->is_array() ? "ARRAY" : type_text(function.result->oid, std::nullopt));
     rows.set("routine_definition", function_body_text(*function.object));
@@ -116,7 +127,11 @@ void fill_routines(const OidMap& oids, SystemRows& rows) {
 }
 
 void fill_catalog_name(const OidMap&, SystemRows& rows) { rows.add().set("catalog_name", kDatabase); }
-void fill_enabled_roles(const OidMap& oids, SystemRows& rows) { rows.add().set("role_name", oids.user()); }
+void fill_enabled_roles(const OidMap& oids, SystemRows& rows) {
+  rows.add().set("role_name", oids.user());
+  if (oids.role_facts() == nullptr) return;
+  for (const std::string& role : oids.role_facts()->own) rows.add().set("role_name", role);
+}
 void fill_character_sets(const OidMap&, SystemRows& rows) {
   rows.add().set("character_set_name", "UTF8").set("character_repertoire", "UCS").set("form_of_use", "UTF8");
   rows.set("default_collate_catalog", kDatabase);

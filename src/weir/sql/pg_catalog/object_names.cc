@@ -62,10 +62,12 @@ Result<int64_t> type_oid(std::string_view text) {
 }
 
 std::span<const SystemFunction> functions_named(const QualifiedName& name, const OidMap& oids) {
-  // The overloads of a name are adjacent.
-  const auto first = std::ranges::find(oids.user_functions(), name.name, &SystemFunction::name);
-  const auto count = static_cast<size_t>(std::ranges::count(oids.user_functions(), name.name, &SystemFunction::name));
-  if (count > 0 && (name.schema.empty() || name.schema == "public")) return {first, count};
+  for (const std::string& schema : name.schema.empty() ? oids.search_path() : std::vector{name.schema}) {
+    const auto is_named = [&](const SystemFunction& one) { return one.name == name.name && oids.schema_of(one).name == schema; };
+    // The overloads of a name are adjacent.
+    const auto count = static_cast<size_t>(std::ranges::count_if(oids.user_functions(), is_named));
+    if (count > 0) return {std::ranges::find_if(oids.user_functions(), is_named), count};
+  }
   if (!name.schema.empty() && name.schema != kCatalogSchema) return {};
   return system_functions(name.name);
 }
@@ -108,10 +110,10 @@ Result<int64_t> schema_oid(std::string_view text, const OidMap& oids) {
   return schema->oid;
 }
 
-Result<int64_t> role_oid(std::string_view text) {
+Result<int64_t> role_oid(std::string_view text, const OidMap& oids) {
   WEIR_TRY(const QualifiedName name, parse_qualified_name(text));
-  const auto role = std::ranges::find(system_roles(), name.name, &SystemRole::name);
-  if (!name.schema.empty() || role == system_roles().end()) return undefined_object(SqlState::kUndefinedObject, "role", text);
+  const auto role = std::ranges::find(oids.roles(), name.name, &SystemRole::name);
+  if (!name.schema.empty() || role == oids.roles().end()) return undefined_object(SqlState::kUndefinedObject, "role", text);
   return role->oid;
 }
 
@@ -130,9 +132,9 @@ std::string function_name(int64_t number, bool has_arguments, const OidMap& oids
          std::string(function->name);
 }
 
-std::string role_name(int64_t number) {
-  const auto found = std::ranges::find(system_roles(), number, &SystemRole::oid);
-  return found == system_roles().end() ? "" : std::string(found->name);
+std::string role_name(int64_t number, const OidMap& oids) {
+  const auto found = std::ranges::find(oids.roles(), number, &SystemRole::oid);
+  return found == oids.roles().end() ? "" : std::string(found->name);
 }
 
 std::string schema_name(int64_t number, const OidMap& oids) {
@@ -168,7 +170,7 @@ Result<int64_t> resolve_oid(OidAlias alias, std::string_view text, const OidMap&
     case OidAlias::kFunction: return function_oid(text, oids);
     case OidAlias::kSignature: return signature_oid(text, oids);
     case OidAlias::kSchema: return schema_oid(text, oids);
-    case OidAlias::kRole: return role_oid(text);
+    case OidAlias::kRole: return role_oid(text, oids);
     case OidAlias::kVector:
     case OidAlias::kNone: break;
   }
@@ -184,7 +186,7 @@ std::string name_of(OidAlias alias, int64_t number, const OidMap& oids) {
     case OidAlias::kFunction: name = function_name(number, false, oids); break;
     case OidAlias::kSignature: name = function_name(number, true, oids); break;
     case OidAlias::kSchema: name = schema_name(number, oids); break;
-    case OidAlias::kRole: name = role_name(number); break;
+    case OidAlias::kRole: name = role_name(number, oids); break;
     case OidAlias::kVector:
     case OidAlias::kNone: break;
   }

@@ -5,9 +5,11 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
+#include "weir/sql/names/search_path.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/system_settings.h"
+#include "weir/sql/schema_names.h"
 #include "weir/sql/system_views.h"
 #include "weir/sql/user_function.h"
 
@@ -15,8 +17,7 @@ namespace weir::sql {
 namespace {
 
 constexpr SystemSchema kSchemas[] = {
-    {11, kCatalogSchema, true},        {2200, "public", true},   {13207, kInformationSchema, false},
-    {16300, kSystemViewSchema, false}, {16383, "topics", false},
+    {11, kCatalogSchema}, {2200, kPublicSchema}, {13207, kInformationSchema}, {16300, kSystemViewSchema}, {16383, "topics"},
 };
 
 constexpr SystemRole kRoles[] = {
@@ -53,10 +54,10 @@ int64_t new_oid(std::string_view name, std::set<int64_t>& taken) {
   return static_cast<int64_t>(oid);
 }
 
-SystemFunction user_function_row(const ObjectPtr& object, std::set<int64_t>& taken) {
+SystemFunction user_function_row(const ObjectPtr& object, const Catalog& catalog, std::set<int64_t>& taken) {
   const UserFunction& function = *object->function;
   SystemFunction row{.oid = new_oid(object->name, taken),
-                     .name = function.name,
+                     .name = name_without_schema(catalog.schema_of(function.name), function.name),
                      .arguments = {},
                      .result = system_type(oid_of(function.result)),
                      .volatility = function.volatility,
@@ -119,7 +120,9 @@ const std::string* RelationEntry::comment(int64_t column) const {
 
 void OidMap::add(const ObjectPtr& object, const Catalog& catalog, std::set<int64_t>& taken) {
   const std::string& name = object->name;
-  const std::string_view qualifier = name.starts_with(kTopicsSchema) ? "topics" : std::string_view(object->parent);
+  const std::string_view qualifier = name.starts_with(kTopicsSchema) ? "topics"
+                                     : object->parent.empty()        ? catalog.schema_of(name)
+                                                                     : std::string_view(object->parent);
   const bool is_table = object->kind == ObjectKind::kTable;
   RelationEntry relation{.oid = new_oid(name, taken),
                          .schema = schema(qualifier.empty() ? "public" : qualifier),
@@ -132,7 +135,7 @@ void OidMap::add(const ObjectPtr& object, const Catalog& catalog, std::set<int64
   for (const ObjectPtr& index : catalog.indexes_of(name)) {
     relations_.push_back({.oid = new_oid(index->name, taken),
                           .schema = relation.schema,
-                          .name = index->name,
+                          .name = std::string(name_without_schema(catalog.schema_of(index->name), index->name)),
                           .kind = 'i',
                           .object = object,
                           .table = relation.oid,
@@ -159,14 +162,25 @@ std::optional<std::string> OidMap::setting(std::string_view name) const {
 }
 
 OidMap::OidMap(const Catalog& catalog)
-    : user_(catalog.user()), session_(catalog.session()), schemas_(std::begin(kSchemas), std::end(kSchemas)) {
+    : user_(catalog.user()),
+      session_(catalog.session()),
+      role_facts_(catalog.roles()),
+      roles_(std::begin(kRoles), std::end(kRoles)),
+      search_path_(searched_schemas_of(catalog)),
+      schemas_(std::begin(kSchemas), std::end(kSchemas)) {
   columnar::GenericPlanning::reject();  // settings and permissions change without the catalog
   std::set<int64_t> taken;
   // Relations point to their schemas, so these come first.
   for (const auto& [name, object] : catalog.all()) {
     if (object->plan != nullptr && !object->parent.empty() && schema(object->parent) == nullptr)
-      schemas_.push_back({new_oid(object->parent + " SCHEMA", taken), object->parent, false});
+      schemas_.push_back({new_oid(object->parent + " SCHEMA", taken), object->parent});
+    if (object->kind != ObjectKind::kSchema) continue;
+    schema_objects_.push_back(object);
+    schemas_.push_back({new_oid(name, taken), std::string_view(object->name).substr(0, name.size() - 1)});
   }
+  if (std::ranges::count(roles_, user_, &SystemRole::name) == 0) roles_.push_back({kUserOid, user_});
+  for (size_t i = 0; role_facts_ != nullptr && i < role_facts_->all.size(); ++i)
+    roles_.push_back({new_oid(role_facts_->all[i] + " ROLE", taken), role_facts_->all[i]});
   for (const SystemRelation& system : system_relations()) {
     if (system.oid == 0) continue;
     relations_.push_back({.oid = system.oid,
@@ -177,7 +191,7 @@ OidMap::OidMap(const Catalog& catalog)
   }
   for (const auto& [name, object] : catalog.all()) {
     if (object->plan != nullptr) add(object, catalog, taken);  // alerts and sinks cannot be read
-    if (object->function != nullptr) user_functions_.push_back(user_function_row(object, taken));
+    if (object->function != nullptr) user_functions_.push_back(user_function_row(object, catalog, taken));
   }
   std::ranges::sort(relations_, {}, &RelationEntry::oid);
   for (size_t i = 0; i < relations_.size(); ++i) by_name_.emplace(Name(relations_[i].schema->name, relations_[i].name), i);
@@ -210,11 +224,14 @@ const RelationEntry* OidMap::relation(std::string_view schema, std::string_view 
 }
 
 const RelationEntry* OidMap::find_in_search_path(std::string_view name) const {
-  for (const SystemSchema& schema : kSchemas) {
-    const RelationEntry* const found = schema.is_in_search_path ? relation(schema.name, name) : nullptr;
-    if (found != nullptr) return found;
-  }
-  return nullptr;
+  const RelationEntry* found = relation(kCatalogSchema, name);
+  for (size_t i = 0; found == nullptr && i < search_path_.size(); ++i) found = relation(search_path_[i], name);
+  return found;
+}
+
+const SystemSchema& OidMap::schema_of(const SystemFunction& user_function) const {
+  const std::string_view name = user_function.object->function->name;
+  return *schema(name == user_function.name ? kPublicSchema : name.substr(0, name.find('.')));
 }
 
 const SystemFunction* OidMap::function(int64_t oid) const {

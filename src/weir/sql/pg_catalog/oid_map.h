@@ -22,6 +22,7 @@ inline constexpr std::string_view kDatabase = "weir";
 inline constexpr int64_t kDatabaseOid = 5;
 inline constexpr std::string_view kOwner = "weir";
 inline constexpr int64_t kOwnerOid = 10;
+inline constexpr int64_t kUserOid = 16383;  // of the current user; those of CREATE ROLE are higher
 
 struct SystemRole {
   int64_t oid;
@@ -33,7 +34,6 @@ std::span<const SystemRole> system_roles();
 struct SystemSchema {
   int64_t oid;
   std::string_view name;
-  bool is_in_search_path;  // its relations need no qualification
 };
 // One of the schemas that always exist; null for any other name.
 const SystemSchema* system_schema(std::string_view name);
@@ -78,7 +78,12 @@ class OidMap {
   const SessionContext* session() const { return session_.get(); }  // null for stored objects
   // Returns the session's value of the setting, or else the server default. Returns nullopt for an unknown setting.
   std::optional<std::string> setting(std::string_view name) const;
-  // The built-in schemas, and one for the tables of each connector source.
+  // The system roles, the current user, and the roles of CREATE ROLE.
+  std::span<const SystemRole> roles() const { return roles_; }
+  const RoleFacts* role_facts() const { return role_facts_.get(); }  // may be null
+  // The names of the schemas that are searched after pg_catalog.
+  const std::vector<std::string>& search_path() const { return search_path_; }
+  // The built-in schemas, those of CREATE SCHEMA, and one for the tables of each connector source.
   std::span<const SystemSchema> schemas() const { return schemas_; }
   const SystemSchema* schema(std::string_view name) const;                 // null if unknown
   std::span<const RelationEntry> relations() const { return relations_; }  // sorted by OID
@@ -91,6 +96,7 @@ class OidMap {
   // Resolves an unqualified name.
   const RelationEntry* find_in_search_path(std::string_view name) const;
   std::span<const SystemFunction> user_functions() const { return user_functions_; }
+  const SystemSchema& schema_of(const SystemFunction& user_function) const;
   const SystemFunction* function(int64_t oid) const;  // built-in or user-defined; null if unknown
 
  private:
@@ -100,7 +106,11 @@ class OidMap {
 
   std::string user_;
   std::shared_ptr<const SessionContext> session_;
-  std::vector<SystemSchema> schemas_;  // their names point into the objects of relations_
+  std::shared_ptr<const RoleFacts> role_facts_;
+  std::vector<SystemRole> roles_;  // their names point into role_facts_ and user_
+  std::vector<std::string> search_path_;
+  std::vector<ObjectPtr> schema_objects_;
+  std::vector<SystemSchema> schemas_;  // their names point into schema_objects_ and the objects of relations_
   std::vector<RelationEntry> relations_;
   std::vector<SystemFunction> user_functions_;
   std::map<Name, size_t> by_name_;

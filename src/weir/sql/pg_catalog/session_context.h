@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "weir/sql/pg_catalog/session_activity.h"
+#include "weir/sql/schema_names.h"
 
 namespace weir::sql {
 
@@ -48,9 +49,11 @@ struct SessionEffects {
 struct SessionContext {
   // Set by the session.
   int32_t pid = 0;
+  int64_t server_start_us = 0;                               // 0 if it is not known
   std::map<std::string, std::string, std::less<>> settings;  // by lowercase name; they override the server's
   std::vector<std::shared_ptr<const SessionActivity>> sessions;
   std::vector<PreparedStatementRow> prepared;
+  std::optional<SchemaLoad> load;  // it replaces search_path
 
   // Set by the binder.
   uint32_t sleep_calls = 0;

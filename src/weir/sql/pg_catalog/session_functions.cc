@@ -146,6 +146,13 @@ Result<ExpressionPtr> bind_session_function(const Catalog& catalog, std::string_
   const std::shared_ptr<SessionContext>& session = catalog.session();
   if (name == "pg_backend_pid" && arguments.empty() && session != nullptr)
     return columnar::make_literal({{TypeKind::kInteger}, int64_t{session->pid}});
+  if (name == "pg_postmaster_start_time" && arguments.empty()) {
+    if (session == nullptr)
+      return fail(SqlState::kFeatureNotSupported, fmt::format("{} can only be used in ad hoc queries", name));
+    Value start{{TypeKind::kTimestamptz}, {}};
+    if (session->server_start_us != 0) start.datum = session->server_start_us;
+    return columnar::make_literal(std::move(start));
+  }
   if (name == "pg_sleep_for" && arguments.size() == 1) {
     WEIR_TRY(ExpressionPtr interval, columnar::make_cast(arguments[0], {TypeKind::kInterval}, true));
     const ExpressionPtr field = columnar::make_literal({{TypeKind::kText}, std::string("epoch")});
@@ -198,6 +205,7 @@ Result<void> check_effects(const SessionContext& session) {
 }
 
 void list_session_functions(columnar::Signatures& list) {
+  list.push_back({"pg_postmaster_start_time", {}, TypeKind::kTimestamptz, 'f', 's'});
   list.push_back({"pg_sleep_for", {TypeKind::kInterval}, TypeKind::kText, 'f', 'v'});
   for (const EffectFunction& function : kEffectFunctions)
     list.push_back({function.name, {function.parameters, function.parameters + function.arity}, function.result, 'f', 'v'});

@@ -146,9 +146,9 @@ Result<CheckedSetting> check_date_style(const Assignment& set) {
 }
 
 Result<CheckedSetting> check_interval_style(const Assignment& set) {
-  if (set.lowercase == "postgres") return CheckedSetting{set.lowercase};
-  constexpr std::string_view kHint = "Intervals are always in the postgres style.";
-  if (set.is_one_of({"postgres_verbose", "sql_standard", "iso_8601"})) return set.unsupported(std::string(kHint));
+  if (set.is_one_of({"postgres", kIsoIntervalStyle})) return CheckedSetting{set.lowercase};
+  constexpr std::string_view kHint = "Use postgres or iso_8601.";
+  if (set.is_one_of({"postgres_verbose", "sql_standard"})) return set.unsupported(std::string(kHint));
   return set.invalid(std::string(kHint));
 }
 
@@ -176,9 +176,8 @@ Result<CheckedSetting> check_message_level(const Assignment& set) {
 Result<CheckedSetting> check_search_path(const Assignment& set) {
   const std::vector<std::string_view> schemas = list_items(set.lowercase, ",");
   if (is_among(schemas, "topics") || is_among(schemas, "information_schema"))
-    return set.unsupported("Only pg_catalog and public are searched: qualify other names, as in topics.NAME.");
-  if (is_among(schemas, "public")) return CheckedSetting{std::string(set.value)};
-  return CheckedSetting{std::string(set.value), "search_path does not include schema public, which is searched regardless"};
+    return set.unsupported("The schemas topics and information_schema cannot be searched: qualify names, as in topics.NAME.");
+  return CheckedSetting{std::string(set.value)};
 }
 
 Result<CheckedSetting> check_locale(const Assignment& set) {
@@ -210,6 +209,7 @@ constexpr SettingRule kSettingRules[] = {
     {"idle_session_timeout", check_timeout},
     {"intervalstyle", check_interval_style},
     {"jit", check_boolean},
+    {"weir.default_append_only", check_boolean},
     {"weir.read_your_writes", check_boolean},
     {"weir.recreate_tables_empty", check_boolean},
     {"weir.require_complete_results", check_boolean},

@@ -33,12 +33,10 @@ void fill_roles(const OidMap& oids, SystemRows& rows) {
       rows.set(right, oid == kOwnerOid);
     }
   };
-  for (const SystemRole& role : system_roles()) add(role.oid, role.name);
-  // Clients look up their own role.
-  constexpr int64_t kUserOid = 16383;  // between PostgreSQL's OIDs and those of user objects
-  if (std::ranges::find(system_roles(), oids.user(), &SystemRole::name) != system_roles().end()) return;
-  add(kUserOid, oids.user());
-  rows.set("rolcanlogin", true);
+  for (const SystemRole& role : oids.roles()) {
+    add(role.oid, role.name);
+    if (role.oid == kUserOid) rows.set("rolcanlogin", true);
+  }
 }
 
 void fill_user(const OidMap&, SystemRows& rows) {

@@ -51,6 +51,7 @@ constexpr SystemSetting kSystemSettings[] = {
     {"transaction_deferrable", "off", "bool"},
     {"transaction_isolation", "read committed", "enum"},
     {"transaction_read_only", "off", "bool"},
+    {"weir.default_append_only", "on", "bool"},
     {"weir.read_your_writes", "off", "bool"},
     {"weir.recreate_tables_empty", "off", "bool"},
     {"weir.require_complete_results", "off", "bool"},

@@ -90,7 +90,7 @@ void fill_proc(const OidMap& oids, SystemRows& rows) {
   for (const SystemFunction& function : system_functions()) add_proc(function, rows);
   for (const SystemFunction& function : oids.user_functions()) {
     add_proc(function, rows);
-    rows.set("pronamespace", system_schema("public")->oid).set("prolang", kSqlLanguage);
+    rows.set("pronamespace", oids.schema_of(function).oid).set("prolang", kSqlLanguage);
     rows.set("prosrc", function_body_text(*function.object));
     const std::vector<std::string>& names = function.object->function->parameter_names;
     columnar::ColumnBuilder list({columnar::TypeKind::kText});

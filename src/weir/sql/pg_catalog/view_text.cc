@@ -7,6 +7,7 @@
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/schema_names.h"
 #include "weir/sql/user_function.h"
 
 namespace weir::sql {
@@ -46,8 +47,10 @@ std::string key_text(const RelationEntry& index) {
 }
 
 std::string index_text(const RelationEntry& index) {
-  return fmt::format("CREATE {}INDEX {} ON public.{} USING btree ({})", index.constraint != 0 ? "UNIQUE " : "",
-                     print_name(index.name), print_name(index.object->name), key_text(index));
+  const std::string_view schema = index.schema->name;
+  return fmt::format("CREATE {}INDEX {} ON {}.{} USING btree ({})", index.constraint != 0 ? "UNIQUE " : "",
+                     print_name(index.name), print_name(schema),
+                     print_name(name_without_schema(schema == kPublicSchema ? "" : schema, index.object->name)), key_text(index));
 }
 
 std::string function_body_text(const Object& function) {

@@ -79,7 +79,7 @@ PlanPtr with_time_filters(PlanPtr plan, const TimeBounds& bounds) {
 
 Result<void> ClausePlanner::bind_filter(const Expr& condition, Binder& binder) {
   constexpr size_t kTimeBoundsMax = 16;
-  if (!planner_.is_stored_query() || !planner_.rules().has_time_filters || find_current_time(condition) == nullptr) {
+  if (!planner_.has_time_filters() || find_current_time(condition) == nullptr) {
     WEIR_TRY(conditions_, binder.conditions(condition));
     return {};
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
@@ -14,9 +15,9 @@ using columnar::TypeKind;
 
 namespace {
 
-bool has_set_returning_call(const ExprPtr& expr) {
-  if (expr->kind == Expr::Kind::kCall && returns_set(expr->words[0].text)) return true;
-  return std::ranges::any_of(expr->operands, has_set_returning_call);
+// Whether `expr` has ANY or ALL before a subquery, and is not the same as IN or NOT IN.
+bool is_quantified_subquery(const Expr& expr) {
+  return expr.kind == Expr::Kind::kInQuery && expr.words[0].text != "in" && expr.words[0].text != (expr.is_negated ? "<>" : "=");
 }
 
 }  // namespace
@@ -38,6 +39,7 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   if ((*found)->literal() != nullptr) return found;  // from a query further out that is in its first pass
   // In the second pass, the scope has the outer columns. They are joined to the result of FROM, so ON cannot see them.
   if (outer_->domain != nullptr) {
+    lacks_outer_columns_ = true;
     if (clause_ == "ON") return outer_reference_in_join_error(planner_.text(), name.at);
     return nullptr;
   }
@@ -96,7 +98,14 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   if (subqueries_.size() >= kNestedMax)
     return text.error_at(expr.at, SqlState::kStatementTooComplex,
                          fmt::format("at most {} subqueries are allowed in {}", kNestedMax, clause_));
-  Subquery subquery{.kind = expr.kind, .is_condition = is_condition, .slot = std::make_shared<ExpressionPtr>()};
+  const bool is_quantified = is_quantified_subquery(expr);  // compares with the array of the subquery's values
+  if (is_quantified && !rules().has_tool_queries) {
+    return text.error_at(expr.words[0].at, SqlState::kFeatureNotSupported, "only = ANY and <> ALL are supported with a subquery",
+                         "compare with the subquery's min or max");
+  }
+  Subquery subquery{.kind = is_quantified ? Expr::Kind::kArrayQuery : expr.kind,
+                    .is_condition = is_condition,
+                    .slot = std::make_shared<ExpressionPtr>()};
   WEIR_TRY(subquery.query, planner_.plan_subquery(*expr.query, binder, subquery.outer, expr.kind == Expr::Kind::kArrayQuery));
   if (subquery.outer.domain != nullptr) subquery.domain = subquery.outer.domain->name;
   if (expr.kind != Expr::Kind::kExists && subquery.query.visible != 1) {
@@ -107,16 +116,23 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   const columnar::Type column = subquery.query.visible == 0 ? columnar::Type{} : subquery.query.plan->schema->fields[0].type;
   subquery.type = {TypeKind::kBoolean};
   if (expr.kind == Expr::Kind::kQuery) subquery.type = column;
-  if (expr.kind == Expr::Kind::kArrayQuery) {
+  if (subquery.kind == Expr::Kind::kArrayQuery) {
     if (column.kind == TypeKind::kArray)
       return text.error_at(expr.at, SqlState::kFeatureNotSupported, "multidimensional arrays are not supported",
                            "use jsonb for nested arrays");
     subquery.type = columnar::array_of(column.kind);
   }
-  if (expr.kind == Expr::Kind::kInQuery) WEIR_CHECK(bind_in(expr, binder, subquery));
+  if (subquery.kind == Expr::Kind::kInQuery) WEIR_CHECK(bind_in(expr, binder, subquery));
   ExpressionPtr value =
       placeholder(subquery.type, fmt::format("query {}", planner_.generate_column_name("value")), subquery.slot);
+  constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
+  subquery.needs_only_bounds = is_quantified && is_among(kComparisons, expr.words[0].text);
   subqueries_.push_back(std::move(subquery));
+  if (is_quantified) {
+    WEIR_TRY(ExpressionPtr left, binder.bind_operand(*expr.operands[0]));
+    Result<ExpressionPtr> result = columnar::make_quantified(expr.words[0].text, std::move(left), value, expr.is_negated);
+    return result ? result : text.error_at(expr.words[0].at, result.error());
+  }
   if (!expr.is_negated) return value;
   return columnar::make_call("not", {std::move(value)});
 }
@@ -149,7 +165,7 @@ Result<ExpressionPtr> ClausePlanner::bind_set_function(const Expr& expr, Express
                                     fmt::format("set-returning functions are not allowed in {}", clause_),
                                     "move it to the FROM clause");
   }
-  if (std::ranges::any_of(expr.operands, has_set_returning_call)) {
+  if (std::ranges::any_of(expr.operands, [](const ExprPtr& operand) { return has_set_returning_call(*operand); })) {
     return planner_.text().error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
                                     "nested set-returning functions are not supported", "move the inner function to FROM");
   }
@@ -170,6 +186,11 @@ bool ClausePlanner::has_same_window(const Window& a, const Window& b) {
   return std::ranges::equal(a.partition, b.partition, same_text) && std::ranges::equal(a.order, b.order, same_key);
 }
 
+void ClausePlanner::keep_first_rows(std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order) {
+  distinct_on_ = std::move(partition);
+  distinct_order_ = std::move(order);
+}
+
 PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
                              bool adds_position) {
   // Taking the outer values from the plan with the earlier subqueries doubles that plan each time.
@@ -184,6 +205,13 @@ PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by,
     for (Window* const window : open) (has_same_window(first, *window) ? same : others).push_back(window);
     plan = rank(std::move(plan), by, outer_columns, std::move(same));
     open = std::move(others);
+  }
+  if (!distinct_on_.empty()) {
+    std::vector<ExpressionPtr> partition;
+    for (const size_t column : outer_columns) partition.push_back(column_of(*plan->schema, column));
+    for (const ExpressionPtr& value : distinct_on_) partition.push_back(value->substitute(by));
+    for (columnar::SortKey& key : distinct_order_) key.value = key.value->substitute(by);
+    plan = top_n(std::move(plan), std::move(partition), distinct_order_, 0, 1);
   }
   if (set_returning_calls_.empty()) return plan;
   std::vector<ExpressionPtr> arrays;

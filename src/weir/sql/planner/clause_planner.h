@@ -40,6 +40,11 @@ class ClausePlanner final : public BindContext {
   // With `adds_position` and a set-returning call, the last column numbers the rows of each call.
   PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {},
                 bool adds_position = false);
+  // For ON of an outer join: extends each side by the subqueries that read only that side, and converts `conditions` to the
+  // join of the results. Returns false if a subquery reads both sides. Defined in clause_subquery.cc.
+  bool apply_to_sides(PlanPtr& left, PlanPtr& right, std::vector<ExpressionPtr>& conditions);
+  // Makes `apply` keep only the first row of each `partition`, before the set-returning calls.
+  void keep_first_rows(std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order);
   // Defined in clause_filter.cc. `binder` must have this object as its context.
   Result<void> bind_filter(const Expr& condition, Binder& binder);
   // Returns the rows of `plan` that satisfy the condition, extended as by `apply`. An empty `by` leaves the columns as they are.
@@ -57,6 +62,8 @@ class ClausePlanner final : public BindContext {
 
   // Whether one input row can produce several.
   bool has_set_returning_calls() const { return !set_returning_calls_.empty(); }
+  // Whether binding met a column of the enclosing query that is not yet in the scope.
+  bool lacks_outer_columns() const { return lacks_outer_columns_; }
   bool is_empty() const { return subqueries_.empty() && windows_.empty() && set_returning_calls_.empty(); }
 
  private:
@@ -73,6 +80,7 @@ class ClausePlanner final : public BindContext {
     ExpressionPtr right;
     columnar::Type type;  // the result type
     Slot slot;
+    bool needs_only_bounds = false;  // of an array: its least and greatest element, and whether one is NULL
   };
   struct Window {
     std::vector<ExpressionPtr> partition;
@@ -94,6 +102,8 @@ class ClausePlanner final : public BindContext {
   // every row of `plan`, with the same leading columns. Defined in clause_subquery.cc.
   PlanPtr attach(PlanPtr plan, const PlanPtr& outer_rows, const std::vector<ExpressionPtr>& by, Subquery& subquery) const;
   PlanPtr attach_exists(const PlanPtr& plan, Subquery& subquery, std::vector<streams::JoinKey> keys) const;
+  // Returns null if the values have no min and max.
+  PlanPtr attach_bounds(const PlanPtr& plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys) const;
   PlanPtr attach_in_subquery(PlanPtr plan, Subquery& subquery, const std::vector<streams::JoinKey>& keys,
                              const std::vector<ExpressionPtr>& by) const;
   // Defined in clause_window.cc.
@@ -109,7 +119,10 @@ class ClausePlanner final : public BindContext {
   OuterReferences* outer_;
   bool allows_windows_;
   bool is_in_window_call_ = false;
+  bool lacks_outer_columns_ = false;
   std::string_view clause_;
+  std::vector<ExpressionPtr> distinct_on_;
+  std::vector<columnar::SortKey> distinct_order_;
   std::vector<Subquery> subqueries_;
   std::vector<Window> windows_;
   std::vector<SetReturningCall> set_returning_calls_;

@@ -3,6 +3,8 @@
 // A correlated subquery is evaluated for all outer values at once. Its plan reads them as an extra relation, the domain, and
 // returns them with each row. The result is then joined to the outer rows on those columns. From planner version 5 on, the domain
 // is removed where possible (optimizer/decorrelate.h).
+#include <algorithm>
+
 #include "weir/base/assert.h"
 #include "weir/sql/optimizer/decorrelate.h"
 #include "weir/sql/planner/clause_planner.h"
@@ -91,6 +93,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   }
   if (subquery.kind == Expr::Kind::kInQuery) return attach_in_subquery(std::move(plan), subquery, keys, by);
   if (subquery.kind == Expr::Kind::kExists && is_optimized) return attach_exists(plan, subquery, std::move(keys));
+  if (PlanPtr bounded = subquery.needs_only_bounds ? attach_bounds(plan, subquery, keys) : nullptr) return bounded;
 
   if (is_total) {
     const size_t first = query.plan->schema->fields.size() - outer_columns.size();
@@ -139,6 +142,56 @@ PlanPtr ClausePlanner::attach_exists(const PlanPtr& plan, Subquery& subquery, st
   PlanPtr all = joined(plan, marked, std::move(keys), true, false);
   *subquery.slot = checked_call("is not null", {column_of(*all->schema, all->schema->fields.size() - 1)});
   return all;
+}
+
+// The array has the least value, the greatest value, and NULL if there is one. It is empty if the subquery has no rows.
+PlanPtr ClausePlanner::attach_bounds(const PlanPtr& plan, Subquery& subquery, const std::vector<JoinKey>& keys) const {
+  const ExpressionPtr value = column_of(*subquery.query.plan->schema, 0);
+  Result<Aggregate> least = columnar::make_aggregate("min", value, false, nullptr);
+  Result<Aggregate> greatest = columnar::make_aggregate("max", value, false, nullptr);
+  if (!least || !greatest) return nullptr;
+  std::vector<std::string> names;
+  for (size_t i = 0; i < keys.size(); ++i) names.push_back(planner_.generate_column_name("outer"));
+  for (const std::string_view name : {"min", "max", "rows", "values"}) names.push_back(planner_.generate_column_name(name));
+  const PlanPtr bounds = grouped(subquery.query.plan, outer_columns_of(subquery.query),
+                                 {*least, *greatest, count_of(nullptr), count_of(value)}, std::move(names));
+  PlanPtr all = joined(plan, bounds, keys, true, false);
+  const auto at = [&](size_t i) { return column_of(*all->schema, plan->schema->fields.size() + keys.size() + i); };
+  const ExpressionPtr third = must_succeed(columnar::make_case({{checked_call("=", {at(2), at(3)}), at(0)}}, nullptr));
+  const ExpressionPtr has_rows = checked_call(">", {at(2), columnar::make_literal({{TypeKind::kBigint}, int64_t{0}})});
+  *subquery.slot = must_succeed(columnar::make_case({{has_rows, checked_call("array", {at(0), at(1), third})}},
+                                                    columnar::make_literal({subquery.type, std::string()})));
+  return all;
+}
+
+bool ClausePlanner::apply_to_sides(PlanPtr& left, PlanPtr& right, std::vector<ExpressionPtr>& conditions) {
+  const PlanPtr left_input = left;
+  const PlanPtr right_input = right;
+  const size_t left_width = left->schema->fields.size();
+  const size_t right_width = right->schema->fields.size();
+  std::vector<ExpressionPtr> by = columns_of(*left->schema);  // each subquery reads only the part for its side
+  std::ranges::move(columns_of(*right->schema), std::back_inserter(by));
+  std::vector<bool> is_on_left;
+  for (Subquery& subquery : subqueries_) {
+    std::vector<size_t> read;
+    if (subquery.left != nullptr) subquery.left->collect_columns(read);
+    for (const OuterReferences::Column& column : subquery.outer.columns) column.value->collect_columns(read);
+    const bool is_left = std::ranges::all_of(read, [&](size_t column) { return column < left_width; });
+    if (!is_left && !std::ranges::all_of(read, [&](size_t column) { return column >= left_width && column < by.size(); }))
+      return false;
+    subquery.is_condition = false;  // a row without a match must stay
+    PlanPtr& side = is_left ? left : right;
+    side = attach(side, is_left ? left_input : right_input, by, subquery);
+    is_on_left.push_back(is_left);
+  }
+  by = columns_of(*joined(left, right, {}, false, false)->schema);
+  const std::vector<ExpressionPtr> of_right(by.begin() + static_cast<ptrdiff_t>(left->schema->fields.size()), by.end());
+  for (size_t i = 0; i < subqueries_.size(); ++i)
+    *subqueries_[i].slot = (*subqueries_[i].slot)->substitute(is_on_left[i] ? by : of_right);
+  by.resize(left_width);
+  by.insert(by.end(), of_right.begin(), of_right.begin() + static_cast<ptrdiff_t>(right_width));
+  for (ExpressionPtr& condition : conditions) condition = condition->substitute(by);
+  return true;
 }
 
 // value IN (query) without a match is NULL if the value is NULL or the subquery returned a NULL, and false for an empty subquery.

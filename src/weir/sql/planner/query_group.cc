@@ -3,7 +3,9 @@
 #include <charconv>
 
 #include <fmt/format.h>
+#include <map>
 
+#include "weir/sql/parser/print.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/grouping_sets.h"
@@ -21,11 +23,41 @@ bool is_grouping_call(const Expr* expr) {
   return expr != nullptr && expr->kind == Expr::Kind::kCall && expr->words[0].text == "grouping";
 }
 
+// The columns of the tables whose whole primary key is in every grouping set.
+std::set<size_t> dependent_columns_of(const Scope& scope, const Grouping& grouping, const std::vector<GroupingSet>& sets) {
+  std::map<std::string_view, bool> is_grouped;  // by relation
+  for (const ScopeColumn& column : scope.columns) {
+    if (column.key_role != PrimaryKeyRole::kKey) continue;
+    const auto key = grouping.positions.find(column_of(*scope.schema, column.column)->text());
+    is_grouped.try_emplace(column.relation, true).first->second &=
+        key != grouping.positions.end() &&
+        std::ranges::all_of(sets, [&](const GroupingSet& set) { return set.contains(key->second); });
+  }
+  std::set<size_t> columns;
+  for (const ScopeColumn& column : scope.columns) {
+    if (column.key_role == PrimaryKeyRole::kDependent && is_grouped[column.relation]) columns.insert(column.column);
+  }
+  return columns;
+}
+
+// The text of a value such as 1.0 is a key too, so that the group follows a change to the equal value 1.00.
+Result<void> add_dependent_key(const ExpressionPtr& column, Grouping& grouping, std::vector<GroupingSet>& sets) {
+  std::vector<ExpressionPtr> keys = {column};
+  if (!has_canonical_form(column->type().kind) || !has_canonical_form(column->type().element)) {
+    WEIR_TRY(keys.emplace_back(), columnar::make_cast(column, {columnar::TypeKind::kText}));
+  }
+  for (const ExpressionPtr& key : keys) {
+    grouping.add_key(key);
+    for (GroupingSet& set : sets) set.insert(grouping.positions.at(key->text()));
+  }
+  return {};
+}
+
 }  // namespace
 
 // A key can be a position in the select list, an output column name or an expression. Returns its position in `grouping`.
-Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping,
-                                     Binder& binder) const {
+Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping, Binder& binder,
+                                     bool has_sets) const {
   Item* item = nullptr;
   if (expr.kind == Expr::Kind::kNumber) {
     const std::string& written = expr.words[0].text;
@@ -49,8 +81,19 @@ Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items
     WEIR_TRY(key, binder.column_value(item != nullptr ? *item->expr : expr));
   }
   const std::string text = key->text();
-  grouping.add_key(std::move(key));
-  const size_t position = grouping.positions.at(text);
+  grouping.add_key(key);
+  size_t position = grouping.positions.at(text);
+  // Equal items of the select list are different keys, since a grouping set can omit one. An expression means the first.
+  if (has_sets && item == nullptr) {
+    const std::string written = print(expr);
+    const auto found = std::ranges::find_if(items.all, [&](const Item& one) { return one.expr && print(*one.expr) == written; });
+    if (found != items.all.end()) item = &*found;
+  }
+  if (has_sets && item != nullptr && item->key) return *item->key;
+  if (has_sets && item != nullptr && std::ranges::any_of(items.all, [&](const Item& one) { return one.key == position; })) {
+    position = grouping.keys.size();
+    grouping.keys.push_back(std::move(key));
+  }
   if (item != nullptr) item->key = position;
   return position;
 }
@@ -58,8 +101,10 @@ Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items
 Result<std::vector<GroupingSet>> QueryPlanner::add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
                                                         BindContext& context) const {
   Binder binder(text_, scope, "GROUP BY", nullptr, &context);
+  const auto is_sets = [](const ExprPtr& element) { return element->kind == Expr::Kind::kGroupingSets; };
+  const bool has_sets = rules().has_tool_queries && std::ranges::any_of(query.group_by, is_sets);
   return bind_grouping_sets(text_, query.group_by, [&](const Expr& expr) -> Result<size_t> {
-    WEIR_TRY(const size_t position, add_key(expr, scope, items, grouping, binder));
+    WEIR_TRY(const size_t position, add_key(expr, scope, items, grouping, binder, has_sets));
     if (grouping.keys.size() <= kGroupKeysMax) return position;
     return text_.error_at(query.at, SqlState::kTooManyColumns,
                           fmt::format("GROUP BY can have at most {} columns", kGroupKeysMax));
@@ -96,7 +141,8 @@ Result<PlanPtr> QueryPlanner::plan_groups(const Select& query, const Input& inpu
 }
 
 Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input& input, Items items,
-                                               const std::vector<columnar::Type>* target_types) {
+                                               const std::vector<columnar::Type>* target_types,
+                                               const std::set<size_t>& dependent_keys) {
   const size_t before = input.scope.schema->fields.size();
   Grouping grouping;
   // The outer columns are the first keys, so that each outer value has its own groups.
@@ -105,7 +151,11 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     if (column.is_outer && grouping.add_key(column_of(*input.scope.schema, column.column))) ++outer_columns;
   }
   ClausePlanner group_clause(*this, outer_, false, "GROUP BY");
-  WEIR_TRY(const std::vector<GroupingSet> sets, add_keys(query, input.scope, items, grouping, group_clause));
+  WEIR_TRY(std::vector<GroupingSet> sets, add_keys(query, input.scope, items, grouping, group_clause));
+  const size_t written_key_count = grouping.keys.size();
+  if (dependent_keys.empty()) grouping.dependent_columns = dependent_columns_of(input.scope, grouping, sets);
+  for (const size_t column : dependent_keys)
+    WEIR_CHECK(add_dependent_key(column_of(*input.scope.schema, column), grouping, sets));
   if (input.sessions && input.sessions->has_bound(group_clause.input_columns()))
     return session_group_error(text_, input.sessions->at);
   const size_t key_count = grouping.keys.size();
@@ -128,6 +178,10 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
       columns.push_back(columnar::make_column(before + *item.key, key->type(), key->text()));
       continue;
     }
+    if (item.expr == nullptr && rules().has_tool_queries) {
+      WEIR_TRY(columns.emplace_back(), binder.grouped_column(item.column, item.at));
+      continue;
+    }
     Expr star;  // a column expanded from *
     star.kind = Expr::Kind::kName;
     star.at = item.at;
@@ -139,6 +193,10 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
   if (query.having != nullptr) {
     Binder having_binder(text_, input.scope, "HAVING", &grouping, &having_clause);
     WEIR_CHECK(having_clause.bind_filter(*query.having, having_binder));
+  }
+  if (!grouping.used_dependent_columns.empty()) {
+    for (Item& item : items.all) item.key.reset();
+    return plan_grouped_query(query, input, std::move(items), target_types, grouping.used_dependent_columns);
   }
 
   // Name each column of the group as the select list does, or else after its expression.
@@ -168,11 +226,12 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
   std::vector<ExpressionPtr> by(before);
   std::ranges::move(columns_of(*group->schema), std::back_inserter(by));
   WEIR_TRY(group, having_clause.apply_filter(std::move(group), by, query.at));
+  pass_distinct_on(items, columns, select_clause);
   group = select_clause.apply(std::move(group), by, first_columns(outer_columns));
   for (ExpressionPtr& column : columns) column = column->substitute(by);
 
   std::vector<size_t> key;
-  for (size_t i = outer_columns; i < key_count; ++i) key.push_back(i);
+  for (size_t i = outer_columns; i < written_key_count; ++i) key.push_back(i);
   const bool is_row_per_group = !select_clause.has_set_returning_calls() || !rules().set_functions_remove_key;
   result.is_keyed = is_row_per_group;
   for (const size_t column : key) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/binder/statement/reader_view.h"
 #include "weir/sql/pg_catalog/system_relations.h"
 #include "weir/sql/planner/as_of.h"
 #include "weir/sql/planner/clause_planner.h"
@@ -21,6 +22,16 @@ namespace {
 
 bool is_time(const columnar::Type& type) {
   return type.kind == columnar::TypeKind::kTimestamptz || type.kind == columnar::TypeKind::kTimestamp;
+}
+
+// The OID of a system table is its key, as in PostgreSQL.
+void mark_primary_key(const Object& object, Scope& scope) {
+  const bool is_table = object.kind == ObjectKind::kTable || object.kind == ObjectKind::kSource;
+  const std::optional<size_t> oid = object.kind == ObjectKind::kSystemTable ? scope.schema->find("oid") : std::nullopt;
+  const std::vector<size_t> key = is_table ? object.key : oid ? std::vector{*oid} : std::vector<size_t>();
+  if (key.empty()) return;
+  for (ScopeColumn& column : scope.columns)
+    column.key_role = std::ranges::count(key, column.column) > 0 ? PrimaryKeyRole::kKey : PrimaryKeyRole::kDependent;
 }
 
 void apply_column_clauses(const Relation& from, Scope& scope) {
@@ -92,7 +103,7 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
 
 Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& name) {
   // public.name never refers to a WITH query.
-  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && rules().qualified_name_skips_with;
+  const bool has_schema = name.is_qualified && rules().qualified_name_skips_with;
   for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
     if (with_[i].first == name.text) return with_[i].second;
   }
@@ -103,7 +114,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                           "write topics.NAME, or declare a source");
   if (const std::string schema = name.text.substr(0, name.text.find('.'));
       object == nullptr && has_schema && schema != name.text && schema != "pg_catalog" && schema != "information_schema" &&
-      schema != kSystemViewSchema && catalog_.find(schema) == nullptr) {
+      schema != kSystemViewSchema && catalog_.find(schema) == nullptr && !catalog_.has_schema(schema)) {
     return text_.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
                                    fmt::format("schema \"{}\" does not exist", schema),
                                    "use an unqualified name, or topics.NAME for a topic");
@@ -128,7 +139,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   }
   if (object->plan == nullptr) {
     if (object->kind != ObjectKind::kAlert && object->kind != ObjectKind::kSink && object->kind != ObjectKind::kIndex &&
-        object->kind != ObjectKind::kDashboard && object->kind != ObjectKind::kFunction) {
+        object->kind != ObjectKind::kDashboard && object->kind != ObjectKind::kFunction && object->kind != ObjectKind::kSchema) {
       return text_.error_at(
           name.at, SqlState::kObjectNotInPrerequisiteState,
           fmt::format("cannot select from {} \"{}\" because it could not be loaded", name_of(object->kind), name.text),
@@ -141,6 +152,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                           "create a view with the same query");
   }
   WEIR_CHECK(catalog_.check_usable(*object));
+  if (object->reader_view != nullptr) {
+    WEIR_TRY(object, view_for_reader(text_, name.at, catalog_, object));
+  }
   if (is_view_ && object->kind == ObjectKind::kSystemTable && !is_system_view(object->name)) {
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "system tables can only be used in ad hoc queries",
                           "join it when querying the view");
@@ -163,9 +177,11 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                                : !object->parent.empty() ? name.text.substr(object->parent.size() + 1)
                                : object->kind == ObjectKind::kSystemTable && schema_end != std::string::npos
                                    ? name.text.substr(schema_end + 1)
-                                   : name.text;
+                               : rules().has_schemas ? std::string(name.bare())
+                                                     : name.text;
   input.scope = Scope::of(relation, schema, input.query.visible);
   input.scope.schema = plan->schema;
+  if (rules().has_tool_queries) mark_primary_key(*object, input.scope);
   input.scope.is_direct_topic = is_topic;
   input.scope.is_topic_log = is_topic_read && object->key.empty();
   return input;
@@ -185,6 +201,8 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_jo
   }
   Input input;
   if (from.query != nullptr) {
+    if (from.window != nullptr && !rules().has_tool_queries)
+      return text_.error_at(from.at, SqlState::kFeatureNotSupported, "windows over a subquery are not supported", "use a view");
     OuterReferences* const outer = std::exchange(outer_, nullptr);
     Result<Query> planned = plan_select(*from.query, QueryRole::kNested);
     outer_ = outer;
@@ -202,6 +220,10 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_jo
     input.scope = Scope::empty();
   } else {
     WEIR_TRY(input, plan_named_relation(from.name));
+    // A temporal join can match several versions of a row, and an excluded column can be part of the key.
+    if (from.as_of != nullptr || !from.excluded.empty()) {
+      for (ScopeColumn& column : input.scope.columns) column.key_role = PrimaryKeyRole::kNone;
+    }
     apply_column_clauses(from, input.scope);
   }
   if (from.as_of != nullptr && !(is_joined && is_temporal_lookup(from))) WEIR_CHECK(apply_as_of(from, input));
@@ -265,7 +287,17 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   Binder binder(text_, input.scope, "FROM", nullptr, &clause_planner);
   ExpressionPtr array;
   std::vector<ExpressionPtr> arrays;
-  if (returns_set(function)) {
+  const bool has_arrays = function == "unnest" && expr.operands.size() > 1 && rules().has_tool_queries;
+  if (has_arrays) {
+    for (const ExprPtr& operand : expr.operands) {
+      WEIR_TRY(ExpressionPtr value, binder.value(*operand));
+      Result<ExpressionPtr> elements = columnar::make_call(function, {std::move(value)});
+      if (!elements) return text_.error_at(operand->at, elements.error());
+      arrays.push_back(std::move(*elements));
+    }
+    array = std::move(arrays.back());
+    arrays.pop_back();
+  } else if (returns_set(function)) {
     WEIR_TRY(array, binder.set_function_array(expr));
     if (returns_pairs(function)) {
       WEIR_TRY(ExpressionPtr keys, binder.set_function_array(expr, "jsonb_object_keys"));
@@ -281,9 +313,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
     for (ExpressionPtr& one : arrays) one = one->substitute(by);
   }
   const size_t first = input.query.plan->schema->fields.size();
-  const std::string name = from.alias ? from.alias->text : function;
+  const std::string name = from.alias ? from.alias->text : std::string(expr.words[0].bare());
   std::vector<std::string> names = {generate_column_name(name)};
-  if (returns_pairs(function)) names.push_back(generate_column_name("value"));
+  while (names.size() <= arrays.size()) names.push_back(generate_column_name("value"));
   const bool has_position = positions_.in_input && returns_set(function);
   if (from.has_ordinal || has_position) names.push_back(generate_column_name("ordinality"));
   if (returns_set(function)) {
@@ -319,6 +351,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   }
   std::vector<std::string> visible = {name};
   if (returns_pairs(function)) visible = {"key", "value"};
+  if (has_arrays) visible.assign(expr.operands.size(), function);
   if (from.has_ordinal) visible.emplace_back("ordinality");
   for (size_t i = 0; i < visible.size(); ++i) {
     if (i < from.column_names.size()) visible[i] = from.column_names[i].text;

@@ -6,6 +6,7 @@
 
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
@@ -23,6 +24,20 @@ bool has_aggregate(const Expr& expr) {
   if (expr.over == nullptr) return false;
   return std::ranges::any_of(expr.over->partition, in_expr) ||
          std::ranges::any_of(expr.over->order, [](const OrderItem& item) { return has_aggregate(*item.value); });
+}
+
+bool has_set_returning_call(const Expr& expr) {
+  if (expr.kind == Expr::Kind::kCall && returns_set(expr.words[0].text)) return true;
+  return std::ranges::any_of(expr.operands, [](const ExprPtr& operand) { return has_set_returning_call(*operand); });
+}
+
+void QueryPlanner::pass_distinct_on(const Items& items, const std::vector<ExpressionPtr>& columns, ClausePlanner& clause) {
+  if (!items.is_distinct_before_sets) return;
+  std::vector<ExpressionPtr> partition;
+  for (const size_t column : items.distinct_on) partition.push_back(columns[column]);
+  std::vector<columnar::SortKey> order;
+  for (const ResultOrder& by : items.order) order.push_back({columns[by.column], by.order});
+  clause.keep_first_rows(std::move(partition), std::move(order));
 }
 
 Result<void> QueryPlanner::add_star(const Expr& star, const Scope& scope, std::vector<Item>& items) const {
@@ -62,6 +77,12 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
                           "rename one of them with AS");
   }
   WEIR_CHECK(add_order(query, items));
+  // As in PostgreSQL, the set-returning functions follow a sort that needs none of them, and the DISTINCT ON that it serves.
+  const auto is_set = [&](size_t i) { return items.all[i].expr != nullptr && has_set_returning_call(*items.all[i].expr); };
+  items.is_distinct_before_sets = rules().has_tool_queries && !items.distinct_on.empty() && !items.order.empty() &&
+                                  std::ranges::any_of(first_columns(items.visible), is_set) &&
+                                  std::ranges::none_of(items.distinct_on, is_set) &&
+                                  std::ranges::none_of(items.order, is_set, &ResultOrder::column);
   if (role == QueryRole::kAdHoc) add_offset_order(query, scope, items);
   return items;
 }
@@ -125,7 +146,8 @@ void QueryPlanner::add_offset_order(const Select& query, const Scope& scope, Ite
 std::string default_column_name(const Expr& expr) {
   switch (expr.kind) {
     case Expr::Kind::kName: return expr.words.back().text;
-    case Expr::Kind::kCall: return expr.words[0].text == "[]" ? default_column_name(*expr.operands[0]) : expr.words[0].text;
+    case Expr::Kind::kCall:
+      return expr.words[0].text == "[]" ? default_column_name(*expr.operands[0]) : std::string(expr.words[0].bare());
     case Expr::Kind::kField: return expr.words[0].text;
     case Expr::Kind::kCase: return "case";
     case Expr::Kind::kExists: return "exists";

@@ -249,12 +249,18 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
   if (join.kind == JoinKind::kRight || join.kind == JoinKind::kFull) add_row_markers(left);
   if (join.kind == JoinKind::kLeft || join.kind == JoinKind::kFull) add_row_markers(right);
   WEIR_TRY(BoundJoin bound, bind_join(join, left, right));
+  if (bound.lacks_outer_columns && !bound.is_filter) {  // they are joined to the preserved side
+    join_outer_domain(join.kind == JoinKind::kLeft ? left : right);
+    WEIR_TRY(bound, bind_join(join, left, right));
+    if (bound.lacks_outer_columns) return outer_reference_in_join_error(text_, join.condition->at);
+  }
   const size_t before = left.query.plan->schema->fields.size();
   for (ScopeColumn& column : bound.scope.columns)
     column.may_lack_row |=
         join.kind == JoinKind::kFull || join.kind == (column.column < before ? JoinKind::kRight : JoinKind::kLeft);
-  const PlanPtr& left_plan = left.query.plan;
-  const PlanPtr& right_plan = right.query.plan;
+  const bool is_extended = bound.extended_left != nullptr;
+  const PlanPtr& left_plan = is_extended ? bound.extended_left : left.query.plan;
+  const PlanPtr& right_plan = is_extended ? bound.extended_right : right.query.plan;
   Input both;
   if (is_temporal_join(join)) {
     WEIR_TRY(both.query.plan, plan_temporal_join(text_, join, left.scope, left_plan, right_plan, bound.conditions));
@@ -267,6 +273,12 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
   } else {
     WEIR_TRY(both.query.plan, plan_outer_join(join, left_plan, right_plan, bound.conditions, std::move(correlation)));
   }
+  if (is_extended) {  // removes the values of the subqueries
+    std::vector<ExpressionPtr> columns;
+    for (size_t i = 0; i < bound.scope.schema->fields.size(); ++i)
+      columns.push_back(column_of(*both.query.plan->schema, i < before ? i : i - before + left_plan->schema->fields.size()));
+    both.query.plan = mapped(both.query.plan, std::move(columns), names_of_fields(*bound.scope.schema));
+  }
   if (join.is_as_of || (is_temporal_join(join) && !is_now(*join.right.as_of))) {  // each left row has at most one match
     both.query.key = left.query.key;
     both.query.is_keyed = left.query.is_keyed;
@@ -278,7 +290,35 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
     add_coalesced_columns(bound.merged, left.query, right.query, both.query);
   both.scope = std::move(bound.scope);
   both.scope.schema = both.query.plan->schema;
+  if (!bound.is_filter) return both;
+  if (bound.lacks_outer_columns) join_outer_domain(both);
+  WEIR_CHECK(apply_where(*join.condition, both, "ON"));
+  both.scope.schema = both.query.plan->schema;
   return both;
+}
+
+Result<void> QueryPlanner::bind_join_condition(const Join& join, const Input& left, const Input& right, BoundJoin& both) {
+  ClausePlanner clause_planner(*this, outer_, false, "ON");
+  Result<std::vector<ExpressionPtr>> conditions =
+      Binder(text_, both.scope, "ON", nullptr, &clause_planner).conditions(*join.condition);
+  const bool is_general = rules().has_tool_queries && !is_temporal_join(join);
+  const bool is_inner = join.kind == JoinKind::kInner;
+  const bool can_join_outer = is_inner || (join.kind != JoinKind::kFull && !join.right.is_lateral);
+  both.lacks_outer_columns = !conditions && is_general && can_join_outer && clause_planner.lacks_outer_columns();
+  both.is_filter = is_general && is_inner && (conditions ? !clause_planner.is_empty() : both.lacks_outer_columns);
+  if (both.lacks_outer_columns || both.is_filter) return {};
+  WEIR_TRY(both.conditions, std::move(conditions));
+  if (clause_planner.is_empty()) return {};
+  if (!is_general) {
+    return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "subqueries are not supported in JOIN conditions",
+                          "move the condition to WHERE");
+  }
+  both.extended_left = left.query.plan;
+  both.extended_right = right.query.plan;
+  if (clause_planner.apply_to_sides(both.extended_left, both.extended_right, both.conditions)) return {};
+  return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported,
+                        "a subquery in the condition of an outer join cannot refer to both sides",
+                        "use LEFT JOIN LATERAL (SELECT ... WHERE condition) AS name ON true");
 }
 
 Result<QueryPlanner::BoundJoin> QueryPlanner::bind_join(const Join& join, const Input& left, const Input& right) {
@@ -299,13 +339,7 @@ Result<QueryPlanner::BoundJoin> QueryPlanner::bind_join(const Join& join, const 
     both.scope.columns.push_back(std::move(column));
   }
   WEIR_CHECK(merge_columns(join, left, right, both));
-  if (join.condition != nullptr) {
-    ClausePlanner clause_planner(*this, outer_, false, "ON");
-    WEIR_TRY(both.conditions, Binder(text_, both.scope, "ON", nullptr, &clause_planner).conditions(*join.condition));
-    if (!clause_planner.is_empty())
-      return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "subqueries are not supported in JOIN conditions",
-                            "move the condition to WHERE");
-  }
+  if (join.condition != nullptr) WEIR_CHECK(bind_join_condition(join, left, right, both));
   WEIR_CHECK(check_plan(text_, join.at, *pairs, both.conditions));
   // The outer columns must be joined once, and must not be NULL-extended.
   const bool left_has_outer = std::ranges::any_of(left.scope.columns, &ScopeColumn::is_outer);

@@ -69,7 +69,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_lateral_join(const Join& join, In
   if (is_projection_of_domain(*right.query.plan, outer.domain)) {  // no join is needed
     WEIR_TRY(BoundJoin bound, bind_join(join, left, right));
     const auto is_always = [](const ExpressionPtr& condition) { return is_true_literal(*condition); };
-    if (join.kind == JoinKind::kInner || std::ranges::all_of(bound.conditions, is_always)) {
+    const bool is_plain = !bound.is_filter && bound.extended_left == nullptr;
+    if (is_plain && (join.kind == JoinKind::kInner || std::ranges::all_of(bound.conditions, is_always))) {
       std::vector<ExpressionPtr> columns = columns_of(*left.query.plan->schema);
       for (const ExpressionPtr& column : right.query.plan->columns) columns.push_back(column->substitute(values));
       left.query.plan =

@@ -62,6 +62,11 @@ std::string QueryPlanner::generate_column_name(std::string_view prefix) {
   return fmt::format("{} {}", prefix, ++generated_name_count_);
 }
 
+bool QueryPlanner::has_time_filters() const {
+  const FunctionScope* const scope = FunctionScope::current();
+  return is_view_ && rules().has_time_filters && (scope == nullptr || scope->use() != FunctionScope::Use::kReaderView);
+}
+
 Result<Query> QueryPlanner::plan(const Select& query) {
   is_view_ = true;
   WEIR_TRY(Query planned, plan_select(query, QueryRole::kView));
@@ -220,8 +225,7 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
     const bool is_given =
         item.expr != nullptr && !(item.expr->kind == Expr::Kind::kName && item.expr->words.back().text == item.name);
     if (is_given) from.scope.output_aliases.push_back(item.name);
-    const Expr* const clock =
-        is_view_ && item.expr != nullptr && rules().has_time_filters ? find_current_time(*item.expr) : nullptr;
+    const Expr* const clock = item.expr != nullptr && has_time_filters() ? find_current_time(*item.expr) : nullptr;
     if (clock != nullptr) return current_time_error(text_, clock->at);
   }
   if (query.where != nullptr && role == QueryRole::kAdHoc && from.scope.is_topic_log)
@@ -237,9 +241,9 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
   return apply_distinct_and_limit(query, role, std::move(planned), selected);
 }
 
-Result<void> QueryPlanner::apply_where(const Expr& where, Input& from) {
-  ClausePlanner clause_planner(*this, outer_, false, "WHERE");
-  Binder binder(text_, from.scope, "WHERE", nullptr, &clause_planner);
+Result<void> QueryPlanner::apply_where(const Expr& where, Input& from, std::string_view clause) {
+  ClausePlanner clause_planner(*this, outer_, false, clause);
+  Binder binder(text_, from.scope, clause, nullptr, &clause_planner);
   WEIR_CHECK(clause_planner.bind_filter(where, binder));
   if (from.sessions && from.sessions->has_bound(clause_planner.input_columns())) {
     return text_.error_at(where.at, SqlState::kGroupingError, "the bounds of a session are not allowed in WHERE",
@@ -288,6 +292,7 @@ Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items
   }
   if (!clause_planner.is_empty()) {
     const std::vector<ExpressionPtr> by = columns_of(*input.scope.schema);
+    pass_distinct_on(items, columns, clause_planner);
     plan = clause_planner.apply(std::move(plan), by, outer_columns, positions_.in_result);
     for (ExpressionPtr& column : columns) column = column->substitute(by);
   }
@@ -330,7 +335,7 @@ Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryR
     result.key = first_columns(result.visible);
     result.is_keyed = result.visible == items.all.size();
   }
-  if (!items.distinct_on.empty()) {
+  if (!items.distinct_on.empty() && !items.is_distinct_before_sets) {
     std::vector<ExpressionPtr> each;
     for (size_t i = schema->fields.size() - result.outer_columns; i < schema->fields.size(); ++i)
       each.push_back(column_of(*schema, i));

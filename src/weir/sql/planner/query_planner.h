@@ -46,6 +46,8 @@ struct OuterReferences {
   PlanPtr domain;               // produces the distinct values of `columns`; set after the first pass
 };
 
+class ClausePlanner;
+
 class QueryPlanner {
  public:
   QueryPlanner(const SourceText& text, const Catalog& catalog) : text_(text), catalog_(catalog) {}
@@ -71,6 +73,8 @@ class QueryPlanner {
   const Catalog& catalog() const { return catalog_; }
   PlannerRules rules() const { return catalog_.rules(); }
   bool is_stored_query() const { return is_view_; }
+  // Whether comparisons with now() become time filters. Otherwise the clock is a constant.
+  bool has_time_filters() const;
   // A unique name for a generated column. These names are part of the stored plan text.
   std::string generate_column_name(std::string_view prefix);
 
@@ -100,8 +104,9 @@ class QueryPlanner {
   struct Items {
     std::vector<Item> all;
     size_t visible = 0;
-    std::vector<ResultOrder> order;   // indexes into `all`
-    std::vector<size_t> distinct_on;  // indexes into `all`
+    std::vector<ResultOrder> order;        // indexes into `all`
+    std::vector<size_t> distinct_on;       // indexes into `all`
+    bool is_distinct_before_sets = false;  // DISTINCT ON applies before the set-returning functions
   };
   struct Limits {
     std::optional<uint64_t> limit;
@@ -112,6 +117,11 @@ class QueryPlanner {
     std::vector<ExpressionPtr> conditions;          // over `scope`
     std::vector<std::pair<size_t, size_t>> merged;  // the left and right column of each name in USING
     bool is_factored = false;                       // conjuncts were factored out of an OR
+    bool lacks_outer_columns = false;               // ON refers to the enclosing query, so it is not bound yet
+    bool is_filter = false;                         // ON is applied to the result of the inner join, as WHERE is
+    // If ON of an outer join has subqueries: the sides, extended by their values. `conditions` then read these.
+    PlanPtr extended_left = {};
+    PlanPtr extended_right = {};
   };
   // Rows of functions and VALUES are numbered only where their order can change a result.
   struct PositionUse {
@@ -124,7 +134,7 @@ class QueryPlanner {
   Result<Query> plan_select(const Select& query, QueryRole role);
   Result<void> plan_with(const Select& query);
   Result<Query> plan_body(const Select& query, QueryRole role);
-  Result<void> apply_where(const Expr& where, Input& from);
+  Result<void> apply_where(const Expr& where, Input& from, std::string_view clause = "WHERE");
   Result<PlanPtr> optimize(Span at, PlanPtr plan) const;
   Result<Query> plan_ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
   // Binds the item at `index`. An untyped literal gets its target type, or else text, and is marked in `result`.
@@ -140,14 +150,18 @@ class QueryPlanner {
   Result<void> add_star(const Expr& star, const Scope& scope, std::vector<Item>& items) const;
   Result<void> add_order(const Select& query, Items& items) const;
   void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
+  // Passes DISTINCT ON to the planner of the select list, if it must apply it. `columns` are the bound items.
+  static void pass_distinct_on(const Items& items, const std::vector<ExpressionPtr>& columns, ClausePlanner& clause);
   // query_order.cc
   PositionUse position_use_of(const Select& query, QueryRole role) const;
   // Gives the scope of `from` the order of its only relation. Returns whether the result of `query` has that order too.
   Result<bool> take_input_order(const Select& query, Input& from);
   // query_group.cc
+  // `dependent_keys`: columns that GROUP BY determines, and that become further keys.
   Result<Query> plan_grouped_query(const Select& query, const Input& input, Items items,
-                                   const std::vector<columnar::Type>* target_types);
-  Result<size_t> add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping, Binder& binder) const;
+                                   const std::vector<columnar::Type>* target_types, const std::set<size_t>& dependent_keys = {});
+  Result<size_t> add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping, Binder& binder,
+                         bool has_sets) const;
   Result<std::vector<GroupingSet>> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
                                             BindContext& context) const;
   Result<PlanPtr> plan_groups(const Select& query, const Input& input, PlanPtr plan, Grouping& grouping,
@@ -179,6 +193,7 @@ class QueryPlanner {
   Result<Input> plan_join_of_inputs(const Join& join, Input left, Input right, std::vector<streams::JoinKey> correlation = {});
   void add_row_markers(Input& input);
   Result<BoundJoin> bind_join(const Join& join, const Input& left, const Input& right);
+  Result<void> bind_join_condition(const Join& join, const Input& left, const Input& right, BoundJoin& both);
   Result<void> merge_columns(const Join& join, const Input& left, const Input& right, BoundJoin& both) const;
   Result<PlanPtr> plan_outer_join(const Join& join, const PlanPtr& left, const PlanPtr& right,
                                   const std::vector<ExpressionPtr>& conditions, std::vector<streams::JoinKey> correlation);
@@ -222,6 +237,7 @@ bool is_undefined_name(const Error& error);
 // The name that PostgreSQL gives to a column without AS.
 std::string default_column_name(const Expr& expr);
 bool has_aggregate(const Expr& expr);
+bool has_set_returning_call(const Expr& expr);
 std::vector<size_t> first_columns(size_t count);
 
 }  // namespace weir::sql

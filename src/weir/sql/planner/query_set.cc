@@ -27,9 +27,18 @@ PlanPtr distinct(PlanPtr plan) {
   return grouped(std::move(plan), columns_of(*schema), {}, names_of_fields(*schema));
 }
 
-// The distinct rows of `left` that are in `right` (INTERSECT) or are not (EXCEPT). Both inputs are grouped together by all
-// columns.
-PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_both) {
+// Each row of `counts` as often as INTERSECT ALL or EXCEPT ALL returns it. The last two columns are its numbers in the right and
+// in the left input.
+PlanPtr repeated_by_counts(const PlanPtr& counts, bool is_wanted_in_both) {
+  const size_t width = counts->schema->fields.size();
+  const ExpressionPtr copies = checked_call(is_wanted_in_both ? "least" : "-",
+                                            {column_of(*counts->schema, width - 1), column_of(*counts->schema, width - 2)});
+  const ExpressionPtr one = columnar::make_literal({{TypeKind::kBigint}, int64_t{1}});
+  return unnested(counts, {checked_call("generate_series", {one, copies})}, {"?copy?"}, false, false);
+}
+
+// The rows of `left` that are in `right` (INTERSECT) or are not (EXCEPT). Both inputs are grouped together by all columns.
+PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_wanted_in_both, bool is_all) {
   const auto marked = [](const PlanPtr& plan, bool is_right) {
     std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
     columns.push_back(columnar::make_literal({{TypeKind::kBoolean}, is_right}));
@@ -41,7 +50,8 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   const size_t count = left->schema->fields.size();
   const ExpressionPtr is_right = column_of(*all->schema, count);
   const auto any = [&](ExpressionPtr of) {
-    Result<columnar::Aggregate> result = columnar::make_aggregate("bool_or", std::move(of), false, nullptr);
+    Result<columnar::Aggregate> result = is_all ? columnar::make_aggregate("count", nullptr, false, std::move(of))
+                                                : columnar::make_aggregate("bool_or", std::move(of), false, nullptr);
     WEIR_ASSERT(result.has_value());
     return std::move(*result);
   };
@@ -53,7 +63,8 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   const PlanPtr group = grouped(all, std::move(keys), {any(is_right), any(checked_call("not", {is_right}))}, std::move(names));
   const ExpressionPtr in_right = column_of(*group->schema, count);
   const ExpressionPtr in_left = column_of(*group->schema, count + 1);
-  const PlanPtr kept = filtered(group, {in_left, is_wanted_in_both ? in_right : checked_call("not", {in_right})});
+  const PlanPtr kept = is_all ? repeated_by_counts(group, is_wanted_in_both)
+                              : filtered(group, {in_left, is_wanted_in_both ? in_right : checked_call("not", {in_right})});
   std::vector<ExpressionPtr> columns = columns_of(*kept->schema);
   columns.resize(count);
   return mapped(kept, std::move(columns), names_of_fields(*left->schema));
@@ -121,11 +132,11 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
       const bool is_last =
           i + 1 == parts.size() || query.parts[i + 1].operation != SetOperation::kUnion || query.parts[i + 1].is_all;
       if (!part.is_all && is_last) all = distinct(std::move(all));
-    } else if (part.is_all) {
+    } else if (part.is_all && !rules().has_tool_queries) {
       return text_.error_at(part.at, SqlState::kFeatureNotSupported,
                             fmt::format("{} ALL is not supported", keyword_of(part.operation)), "remove ALL");
     } else {
-      all = intersect_or_except(all, next, part.operation == SetOperation::kIntersect);
+      all = intersect_or_except(all, next, part.operation == SetOperation::kIntersect, part.is_all);
     }
   }
   Query result{.plan = std::move(all), .visible = types.size(), .outer_columns = outer_columns, .names = parts[0].names};

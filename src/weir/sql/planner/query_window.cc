@@ -33,6 +33,11 @@ Result<size_t> window_time_column(const SourceText& text, const Relation& from, 
         "choose the column that holds the event time");
   }
   if (is_event_time(plan, time, catalog)) return time;
+  if (from.query != nullptr) {
+    return text.error_at(name.at, SqlState::kInvalidColumnReference,
+                         fmt::format("column \"{}\" is not an event time column of the subquery", column),
+                         fmt::format("select a column with a watermark, or use GROUP BY date_trunc('hour', {})", column));
+  }
   return text.error_at(
       name.at, SqlState::kInvalidColumnReference,
       fmt::format("column \"{}\" is not an event time column of \"{}\"", column, from.name.text),
@@ -57,6 +62,10 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
   const std::vector<std::string> bounds = {"window_start", "window_end"};
   for (const std::string& added : bounds) {
     if (!before->find(added)) continue;
+    if (from.query != nullptr) {
+      return text_.error_at(from.query->at, SqlState::kDuplicateColumn,
+                            fmt::format("column \"{}\" of the subquery already exists", added), "rename it with AS");
+    }
     return text_.error_at(from.name.at, SqlState::kDuplicateColumn,
                           fmt::format("column \"{}\" of relation \"{}\" already exists", added, from.name.text),
                           "rename it in a view");

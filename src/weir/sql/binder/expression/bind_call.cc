@@ -12,6 +12,7 @@
 #include "weir/sql/binder/expression/clock_functions.h"
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/function_tables.h"
+#include "weir/sql/names/search_path.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/window_functions.h"
 
@@ -29,6 +30,16 @@ constexpr std::pair<std::string_view, std::string_view> kIdentity[] = {
 };
 
 constexpr std::string_view kUserNames[] = {"current_user", "session_user", "user", "current_role"};
+
+// Notes in the scope that `function` depends on the session. Returns the scope, which may be null.
+FunctionScope* note_session_use(std::string_view function) {
+  constexpr std::string_view kSessionFunctions[] = {"current_setting", "pg_has_role", "current_schema", "current_schemas"};
+  FunctionScope* const scope = FunctionScope::current();
+  if (scope == nullptr) return nullptr;
+  if (is_among(kUserNames, function) || is_among(kSessionFunctions, function)) scope->session_use().reads_user = true;
+  if (type_of_clock(function)) scope->session_use().reads_clock = true;
+  return scope;
+}
 
 // Functions that return one row per element, in a select list or in FROM.
 constexpr std::string_view kSetReturningFunctions[] = {
@@ -49,6 +60,10 @@ constexpr std::string_view kSetReturningFunctions[] = {
     "jsonb_each_text",
     "json_each_text",
     "_pg_expandarray",
+};
+
+constexpr std::string_view kCastFunctions[] = {
+    "bool", "int2", "int4", "int8", "float4", "float8", "text", "date", "timestamptz", "uuid", "jsonb", "bytea",
 };
 
 // Type names of other systems, with the Weir type to suggest instead.
@@ -92,6 +107,7 @@ std::optional<int32_t> length_of(const TypeName& type) {
 
 }  // namespace
 
+bool is_cast_function(std::string_view function) { return is_among(kCastFunctions, function); }
 bool returns_pairs(std::string_view function) { return returns_set(function) && function.contains("_each"); }
 bool returns_set(std::string_view function) {
   return std::ranges::find(kSetReturningFunctions, function) != std::end(kSetReturningFunctions);
@@ -170,7 +186,8 @@ Result<ExpressionPtr> Binder::cast(const Expr& expr) {
   }
   WEIR_TRY(const ExpressionPtr value, is_try ? bind(operand) : cast_operand(operand, type));
   if (context_ != nullptr && value->type().oid_alias != columnar::OidAlias::kNone) {  // c.oid::regclass::text is a name
-    WEIR_TRY(ExpressionPtr name, context_->catalog_cast(value, expr.type.name));
+    const bool is_array = expr.type.is_array && has_tool_queries();
+    WEIR_TRY(ExpressionPtr name, context_->catalog_cast(value, expr.type.name + (is_array ? "[]" : "")));
     if (name != nullptr) return name;
   }
   Result<ExpressionPtr> cast =
@@ -185,20 +202,27 @@ Result<ExpressionPtr> Binder::set_function_array(const Expr& expr, std::string_v
   return call(expr, expr.words[0].at, function.empty() ? expr.words[0].text : function, std::move(arguments));
 }
 
+bool Binder::has_tool_queries() const { return rules().has_tool_queries && FunctionScope::current_rules().has_tool_queries; }
+
+ExpressionPtr Binder::current_time() const {
+  const std::optional<size_t> parameter = columnar::GenericPlanning::parameter_count();
+  return parameter ? columnar::make_typed_parameter(*parameter, {TypeKind::kTimestamptz})
+                   : columnar::make_literal({{TypeKind::kTimestamptz}, text_.now()});
+}
+
 Result<ExpressionPtr> Binder::function(const Expr& expr) {
   const Identifier& name = expr.words[0];
+  const FunctionScope* const scope = note_session_use(name.text);
+  if (name.text == "current_schema" && expr.operands.empty() && scope != nullptr)
+    return columnar::make_literal({{TypeKind::kText}, searched_schemas_of(scope->catalog()).front()});
   const auto identity = std::ranges::find(kIdentity, name.text, &std::pair<std::string_view, std::string_view>::first);
   if (identity != std::end(kIdentity) && expr.operands.empty()) {
     return columnar::make_literal({{TypeKind::kText}, std::string(identity->second)});
   }
   if (expr.operands.empty() && std::ranges::find(kUserNames, name.text) != std::end(kUserNames))
     return columnar::make_literal({{TypeKind::kText}, std::string(text_.user())});
-  if (const std::optional<TypeKind> kind = type_of_clock(name.text); kind && expr.operands.empty()) {
-    const std::optional<size_t> parameter = columnar::GenericPlanning::parameter_count();
-    ExpressionPtr moment = parameter ? columnar::make_typed_parameter(*parameter, {TypeKind::kTimestamptz})
-                                     : columnar::make_literal({{TypeKind::kTimestamptz}, text_.now()});
-    return locate_error(expr, expr.at, columnar::make_cast(std::move(moment), {*kind}));
-  }
+  if (const std::optional<TypeKind> kind = type_of_clock(name.text); kind && expr.operands.empty())
+    return locate_error(expr, expr.at, columnar::make_cast(current_time(), {*kind}));
   if (expr.over != nullptr) {
     if (context_ == nullptr || in_aggregate_) {
       return text_.error_at(name.at, in_aggregate_ ? SqlState::kGroupingError : SqlState::kWindowingError,
@@ -250,7 +274,11 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
   for (const ExprPtr& operand : expr.operands) {
     WEIR_TRY(arguments.emplace_back(), builds_json ? json_operand(*operand) : bind(*operand));
   }
-  if (Result<ExpressionPtr> scoped = scoped_call(expr, arguments); !scoped || *scoped != nullptr) return scoped;
+  if (!expr.has_last || name.text != "overlaps") {  // the operator OVERLAPS is never a user-defined function
+    if (Result<ExpressionPtr> scoped = scoped_call(expr, arguments); !scoped || *scoped != nullptr) return scoped;
+  }
+  if (Result<ExpressionPtr> derived = derived_call(expr, arguments); !derived || *derived != nullptr)
+    return locate_error(expr, name.at, std::move(derived));
   std::string function = name.text;
   if (function == "trim" && expr.words.size() > 1) {
     const std::string& side = expr.words[1].text;
@@ -265,6 +293,13 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
     WEIR_TRY(ExpressionPtr word, columnar::make_cast(std::move(arguments[i]), {TypeKind::kText}));
     WEIR_TRY(arguments[i],
              columnar::make_call("left", {std::move(word), columnar::make_literal({{TypeKind::kInteger}, int64_t{1}})}));
+  }
+  // While a view is created, it has no reader whose setting or role could be missing.
+  if (scope != nullptr && scope->use() == FunctionScope::Use::kReaderView && scope->catalog().session() == nullptr) {
+    if (function == "pg_has_role" && scope->catalog().roles() == nullptr)
+      return columnar::make_literal({{TypeKind::kBoolean}, false});
+    if (function == "current_setting" && arguments.size() == 1)
+      arguments.push_back(columnar::make_literal({{TypeKind::kBoolean}, true}));
   }
   if (context_ != nullptr) {
     Result<ExpressionPtr> known = context_->catalog_call(function, arguments);
@@ -285,6 +320,12 @@ void list_special_functions(columnar::Signatures& list) {
         {.name = window.word, .arguments = {TypeKind::kUnknown, TypeKind::kUnknown, TypeKind::kInterval}, .returns_set = true});
     if (window.has_slide) list.back().arguments.push_back(TypeKind::kInterval);
   }
+  for (const std::string_view name : kCastFunctions) {
+    list.push_back(
+        {.name = name, .arguments = {TypeKind::kUnknown}, .result = columnar::find_type_kind(name).value_or(TypeKind::kBigint)});
+  }
+  list.push_back({.name = "overlaps", .arguments = std::vector(4, TypeKind::kTimestamptz), .result = TypeKind::kBoolean});
+  list.push_back({.name = "txid_current", .result = TypeKind::kBigint, .volatility = 's'});
   list.push_back({.name = "random", .result = TypeKind::kFloat8, .volatility = 'v'});
   list.push_back({.name = "grouping", .arguments = {TypeKind::kUnknown}, .result = TypeKind::kInteger, .is_variadic = true});
 }

@@ -14,6 +14,7 @@
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/expression/row_fields.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
 
@@ -49,6 +50,12 @@ uint64_t binding_work(const Expr& expr, const Scope& scope, uint64_t compared) {
   return (expr.operands.empty() ? 1 : kCallWork) + compared;
 }
 
+Result<void> convert_oids(std::string_view function, std::vector<ExpressionPtr>& arguments) {
+  const FunctionScope* const scope = FunctionScope::current();
+  if (scope == nullptr || !scope->catalog().rules().has_tool_queries) return {};
+  return convert_oid_arguments(scope->catalog(), function, arguments);
+}
+
 }  // namespace
 
 Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<ExpressionPtr> result) const {
@@ -65,6 +72,7 @@ Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<Exp
 
 Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view function,
                                    std::vector<ExpressionPtr> arguments) const {
+  if (const Result<void> done = convert_oids(function, arguments); !done) return locate_error(expr, at, fail(done.error()));
   const bool has_math_v1 = !rules().has_portable_math || !FunctionScope::current_rules().has_portable_math;
   Result<ExpressionPtr> result =
       has_math_v1 ? columnar::make_call_with_math_v1(function, arguments) : columnar::make_call(function, arguments);
@@ -126,12 +134,7 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     case Kind::kIn: return in(expr);
     case Kind::kCase: return case_of(expr);
     case Kind::kCall: return function(expr);
-    case Kind::kQuantified: {
-      WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(expr.operands));
-      return locate_error(
-          expr, expr.words[0].at,
-          columnar::make_quantified(expr.words[0].text, std::move(sides[0]), std::move(sides[1]), expr.compares_with_all()));
-    }
+    case Kind::kQuantified: return quantified(expr);
     case Kind::kField: return field(expr);
     case Kind::kRow:
       return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "row values are not supported",
@@ -280,6 +283,16 @@ Result<ExpressionPtr> Binder::like(const Expr& expr) {
   }
   const std::string name = fmt::format("{}~~{}", expr.is_negated ? "!" : "", expr.words[0].text == "ilike" ? "*" : "");
   return call(expr, expr.words[0].at, name, std::move(operands));
+}
+
+Result<ExpressionPtr> Binder::quantified(const Expr& expr) {
+  const Identifier& comparison = expr.words[0];
+  if (expr.has_last && !has_tool_queries())  // written with LIKE
+    return text_.error_at(comparison.at, SqlState::kFeatureNotSupported, "LIKE is not supported with ANY or ALL");
+  WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(expr.operands));
+  if (const Result<void> done = convert_oids("any", sides); !done) return locate_error(expr, comparison.at, fail(done.error()));
+  return locate_error(expr, comparison.at,
+                      columnar::make_quantified(comparison.text, sides[0], sides[1], expr.compares_with_all()));
 }
 
 Result<ExpressionPtr> Binder::between(const Expr& expr) {

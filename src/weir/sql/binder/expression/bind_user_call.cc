@@ -77,6 +77,9 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
   if (!callee && callee.error().code() == ErrorCode::kTopicAuthorizationFailed) return fail(callee.error());
   if (!callee) return text_.error_at(name.at, callee.error());
   const UserFunction* const function = *callee == nullptr ? nullptr : (*callee)->function.get();
+  if (!name.schema().empty() &&
+      (!scope->catalog().rules().has_schemas || (function == nullptr && !scope->catalog().has_schema(name.schema()))))
+    return text_.error_at(name.at, SqlState::kInvalidSchemaName, fmt::format("schema \"{}\" does not exist", name.schema()));
   if (function == nullptr && (name.text != "random" || !arguments.empty())) return nullptr;
 
   const auto reject = [&](const std::string& summary, std::string_view hint = {}) {
@@ -95,7 +98,8 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
   // DROP FUNCTION ... CASCADE would drop the table.
   if (clause_ == "DEFAULT" || clause_ == "WATERMARK")
     return reject(fmt::format("user-defined functions are not supported in {}", clause_));
-  if (function != nullptr && function->reads_clock && scope->use() == FunctionScope::Use::kStored) {
+  const bool is_continuous = scope->use() == FunctionScope::Use::kStored || scope->use() == FunctionScope::Use::kSubscription;
+  if (function != nullptr && function->reads_clock && is_continuous) {
     return reject(fmt::format("function {} reads the current time, so it can only be used in ad hoc queries", (*callee)->name),
                   "compare with now() directly in WHERE or HAVING");
   }

@@ -53,11 +53,15 @@ ExpressionPtr Binder::match_grouping_key(ExpressionPtr result, size_t ungrouped_
 }
 
 Result<void> Binder::check_grouped(const Expr& expr) const {
-  if (grouping_ == nullptr || ungrouped_.empty()) return {};
-  const std::string& name = scope_.schema->fields[ungrouped_[0].column].name;
-  const auto column = std::ranges::find(scope_.columns, ungrouped_[0].column, &ScopeColumn::column);
+  if (grouping_ == nullptr) return {};
+  auto ungrouped = ungrouped_.begin();
+  for (; ungrouped != ungrouped_.end() && grouping_->dependent_columns.contains(ungrouped->column); ++ungrouped)
+    grouping_->used_dependent_columns.insert(ungrouped->column);
+  if (ungrouped == ungrouped_.end()) return {};
+  const auto column = std::ranges::find(scope_.columns, ungrouped->column, &ScopeColumn::column);
+  const std::string& name = column != scope_.columns.end() ? column->name : scope_.schema->fields[ungrouped->column].name;
   const bool has_relation = column != scope_.columns.end() && !column->relation.empty();
-  return text_.error_at(ungrouped_[0].at.end == 0 ? expr.at : ungrouped_[0].at, SqlState::kGroupingError,
+  return text_.error_at(ungrouped->at.end == 0 ? expr.at : ungrouped->at, SqlState::kGroupingError,
                         fmt::format("column \"{}{}\" must appear in the GROUP BY clause or be used in an aggregate function",
                                     has_relation ? column->relation + "." : "", name),
                         fmt::format("add {0} to GROUP BY, or use an aggregate such as max({0})", name));
@@ -79,6 +83,13 @@ Result<ExpressionPtr> Binder::value(const Expr& expr) {
     if (!known) return text_.error_at(expr.at, known.error());
     if (std::optional<columnar::Value>& value = *known) return columnar::make_literal(std::move(*value));
   }
+  return result;
+}
+
+Result<ExpressionPtr> Binder::grouped_column(size_t column, Span at) {
+  ungrouped_ = {{at, column}};
+  ExpressionPtr result = match_grouping_key(column_of(*scope_.schema, column), 0);
+  WEIR_CHECK(check_grouped(Expr()));
   return result;
 }
 

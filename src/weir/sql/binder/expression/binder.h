@@ -8,6 +8,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +30,9 @@ struct Grouping {
   std::vector<columnar::Aggregate> aggregates;
   std::map<std::string, size_t, std::less<>> positions;  // the position of each key and aggregate, by expression text
   std::map<std::string, std::vector<columnar::SortKey>> collection_orders = {};  // by FILTER; see Binder::collection_order()
+  // The columns that the keys determine may be used without an aggregate. If one is, the query is bound again with it as a key.
+  std::set<size_t> dependent_columns = {};
+  std::set<size_t> used_dependent_columns = {};
 
   // Returns false if the key is already present.
   bool add_key(ExpressionPtr key);
@@ -75,6 +79,8 @@ class Binder {
   Result<ExpressionPtr> value(const Expr& expr);
   // Binds an output column. An untyped literal becomes text.
   Result<ExpressionPtr> column_value(const Expr& expr);
+  // Binds a column of the scope that * at `at` stands for, in a grouped query.
+  Result<ExpressionPtr> grouped_column(size_t column, Span at);
   // Binds a condition and returns its conjuncts.
   Result<std::vector<ExpressionPtr>> conditions(const Expr& expr);
   // Resolves a column reference to its index.
@@ -117,6 +123,7 @@ class Binder {
   Result<ExpressionPtr> parameter(const Expr& expr) const;
   Result<ExpressionPtr> infix(const Expr& expr);
   Result<ExpressionPtr> like(const Expr& expr);
+  Result<ExpressionPtr> quantified(const Expr& expr);
   Result<ExpressionPtr> between(const Expr& expr);
   Result<ExpressionPtr> in(const Expr& expr);
   // The row as a JSON object, if `expr` is the name of a relation or name.*; otherwise null.
@@ -131,6 +138,9 @@ class Binder {
   Result<ExpressionPtr> function(const Expr& expr);
   Result<ExpressionPtr> cast(const Expr& expr);
   Result<ExpressionPtr> cast_operand(const Expr& expr, const columnar::Type& type);
+  // bind_derived_call.cc
+  // Binds a function that is defined by casts, operators or the clock, such as date(x). Returns null for any other call.
+  Result<ExpressionPtr> derived_call(const Expr& expr, const std::vector<ExpressionPtr>& arguments) const;
   // bind_user_call.cc
   // Binds random() or a user-defined function. Returns null for any other name.
   Result<ExpressionPtr> scoped_call(const Expr& expr, std::vector<ExpressionPtr>& arguments) const;
@@ -153,6 +163,9 @@ class Binder {
   Result<ExpressionPtr> json_object_aggregate(const Expr& expr);
 
   PlannerRules rules() const { return context_ == nullptr ? PlannerRules() : context_->rules(); }
+  bool has_tool_queries() const;
+  // The time of the statement.
+  ExpressionPtr current_time() const;
   ExpressionPtr match_grouping_key(ExpressionPtr result, size_t ungrouped_before);
   Result<void> check_grouped(const Expr& expr) const;
 
@@ -173,6 +186,8 @@ Result<columnar::Type> bind_type(const SourceText& text, const TypeName& name);
 bool is_aggregate_name(std::string_view name);
 bool is_window_function_name(std::string_view name);
 bool returns_set(std::string_view function);
+// Whether `function` is the name of a type that can be called like a function.
+bool is_cast_function(std::string_view function);
 // Whether `function` is a set-returning function whose rows have a key and a value.
 bool returns_pairs(std::string_view function);
 inline constexpr std::string_view kRegexpMatches = "regexp_matches";  // returns arrays, which the plan carries as text

@@ -18,8 +18,10 @@ inline constexpr std::string_view kFunctionBodyClause = "a function";
 class FunctionScope {
  public:
   enum class Use : uint8_t {
-    kStored,     // neither random() nor a function that reads the clock is allowed
-    kDashboard,  // its results are cached, so random() is not allowed
+    kStored,        // neither random() nor a function that reads the clock is allowed
+    kSubscription,  // the same, but it has a user
+    kReaderView,    // the query of a plain view, for an ad hoc query. The clock is a constant, and random() is not allowed
+    kDashboard,     // its results are cached, so random() is not allowed
     kAdHoc,
   };
 
@@ -36,7 +38,18 @@ class FunctionScope {
   // How often the innermost scope has bound a call that leads to random().
   static size_t random_uses();
 
+  // What the statement's result depends on, besides its inputs.
+  struct SessionUse {
+    bool reads_user = false;  // also its settings and its roles
+    bool reads_clock = false;
+  };
+
   Use use() const { return use_; }
+  const Catalog& catalog() const { return catalog_; }
+  SessionUse& session_use() { return session_use_; }
+  // The plain views that were planned for the statement's user (binder/statement/reader_view.h).
+  std::map<const Object*, ObjectPtr>& reader_views() { return reader_views_; }
+  const FunctionCalls& calls() const { return calls_; }
   FunctionCalls take_calls() { return std::move(calls_); }
   // Also adds the calls to the enclosing scope.
   const FunctionCalls& share_calls();
@@ -57,6 +70,8 @@ class FunctionScope {
   Use use_;
   FunctionScope* outer_;
   FunctionCalls calls_;
+  SessionUse session_use_;
+  std::map<const Object*, ObjectPtr> reader_views_;
   const UserFunction* inlined_ = nullptr;  // the function whose body is being bound
   BoundCalls bound_;                       // in the statement, or in that body
   uint32_t random_calls_ = 0;

@@ -16,6 +16,9 @@ namespace weir::sql {
 // A hidden column that is NULL if an outer join has found no row of its relation.
 inline constexpr std::string_view kRowMarkerColumn = "?present?";
 
+// The primary key of a table determines its other columns.
+enum class PrimaryKeyRole : uint8_t { kNone, kKey, kDependent };
+
 struct ScopeColumn {
   std::string relation;  // the qualifier; empty if it has none
   std::string name;
@@ -26,6 +29,7 @@ struct ScopeColumn {
   bool may_lack_row = false;        // its relation is on the nullable side of an outer join
   bool is_whole_row = false;        // the result of a function that returns a single column
   bool is_synonym = false;          // PostgreSQL's name for the previous column; the query's other columns take precedence
+  PrimaryKeyRole key_role = PrimaryKeyRole::kNone;
 };
 
 struct Scope {

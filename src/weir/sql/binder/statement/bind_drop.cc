@@ -42,7 +42,7 @@ Result<std::optional<streams::ResumePosition>> bind_resume_position(const Source
 std::unexpected<Error> undefined_object(const StatementContext& context, const Identifier& name, std::string_view kind) {
   std::vector<std::string_view> names;
   for (const auto& [known, object] : context.catalog.all()) {
-    if (kind.empty() || name_of(object->kind) == kind) names.push_back(known);
+    if (kind.empty() ? object->kind != ObjectKind::kSchema : name_of(object->kind) == kind) names.push_back(known);
   }
   return context.text.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
                                         fmt::format("{} \"{}\" does not exist", kind.empty() ? "object" : kind, name.text),
@@ -112,6 +112,7 @@ Result<bool> check_name_conflict(const StatementContext& context, const Identifi
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const DropStatement& statement) {
+  if (statement.kind == "schema") return bind_schema_drop(context, statement);
   const Catalog& catalog = context.catalog;
   std::map<std::string, Identifier> named;
   std::vector<std::string> absent;
@@ -206,12 +207,14 @@ Result<Prepared> bind_statement(const StatementContext& context, const ShowState
     return Prepared{"SHOW", TextResult{object->text, object->name}};
   }
   TextResult listing;
+  if (statement.kind == "schema") listing.text = "public\n";
   for (const auto& [name, object] : context.catalog.all()) {
     const bool is_wanted = name_of(object->kind) == statement.kind;
     // SHOW VIEWS means both kinds.
     if (!is_wanted && (statement.kind != "view" || object->kind != ObjectKind::kMaterializedView)) continue;
-    listing.text += name + "\n";
-    listing.listed.push_back(name);
+    const bool is_schema = object->kind == ObjectKind::kSchema;
+    listing.text += name.substr(0, name.size() - (is_schema ? 1 : 0)) + "\n";
+    if (!is_schema) listing.listed.push_back(name);
   }
   return Prepared{"SHOW", std::move(listing)};
 }

@@ -38,7 +38,9 @@ Result<void> bind_function_parameters(const SourceText& text, const CreateFuncti
     function.parameters.push_back(without_modifiers(type));
     function.parameter_names.push_back(name);
     function.scope.columns.push_back({.relation = {}, .name = schema->fields.back().name, .column = column});
-    if (!name.empty()) function.scope.columns.push_back({.relation = function.name, .name = name, .column = column});
+    if (!name.empty())
+      function.scope.columns.push_back(
+          {.relation = std::string(without_parameter_types(statement.name.bare())), .name = name, .column = column});
   }
   function.scope.schema = schema;
   WEIR_TRY(const columnar::Type result, bind_type(text, statement.result));
@@ -103,7 +105,7 @@ Result<void> check_calls_unchanged(const SourceText& text, Span at, const Object
 Result<void> check_function_name(const StatementContext& context, const CreateFunctionStatement& statement,
                                  const UserFunction& function) {
   const Span at = statement.name.at;
-  if (context.catalog.rules().reserves_function_names && is_built_in_function(function.name)) {
+  if (context.catalog.rules().reserves_function_names && is_built_in_function(without_parameter_types(statement.name.bare()))) {
     return context.text.error_at(at, SqlState::kDuplicateFunction, fmt::format("\"{}\" is a built-in function", function.name),
                                  "choose another name");
   }

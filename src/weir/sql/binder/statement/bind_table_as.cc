@@ -35,8 +35,8 @@ Result<std::string> table_definition_of(const SourceText& text, const CreateTabl
                            "CREATE TABLE AS accepts topic, partitions and append_only");
     options.push_back(fmt::format("{} = {}", option.name.text, text.at(option.value.at)));
   }
-  return fmt::format("CREATE TABLE {} ({}){}", print_name(statement.name.text), fmt::join(columns, ", "),
-                     options.empty() ? "" : fmt::format(" WITH ({})", fmt::join(options, ", ")));
+  return fmt::format("CREATE TABLE {} ({}){}", print_object_name(statement.name.schema(), statement.name.text),
+                     fmt::join(columns, ", "), options.empty() ? "" : fmt::format(" WITH ({})", fmt::join(options, ", ")));
 }
 
 Result<Prepared> bind_table_definition(const std::string& definition, const Catalog& catalog) {

@@ -1,4 +1,4 @@
-// Binds ALTER ... RENAME TO and the statements for versions, COMMENT ON, CREATE SCHEMA, REFRESH MATERIALIZED VIEW, ALTER JOB and
+// Binds ALTER ... RENAME TO and SET SCHEMA, the statements for versions, COMMENT ON, REFRESH MATERIALIZED VIEW, ALTER JOB and
 // RESTORE CATALOG.
 #include <optional>
 #include <string>
@@ -10,6 +10,7 @@
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/schema_names.h"
 
 namespace weir::sql {
 namespace {
@@ -48,6 +49,23 @@ std::string_view rename_obstacle(const Object& object) {
   return transactional != nullptr && transactional->value.text == "true" ? "its name is part of its transactional ID" : "";
 }
 
+Result<RenameObject> new_names_of(const StatementContext& context, const RenameStatement& statement, const Object& object) {
+  const Catalog& catalog = context.catalog;
+  const std::string& stated = statement.new_name.text;
+  if (!statement.sets_schema) return RenameObject{object.name, name_in_schema(catalog.schema_of(object.name), stated)};
+  if (object.kind == ObjectKind::kIndex)
+    return context.text.error_at(statement.name.at, SqlState::kWrongObjectType, "an index moves only with its relation");
+  WEIR_CHECK(check_schema_exists(context, statement.new_name));
+  const auto moved = [&](const std::string& name) {
+    return name_in_schema(stated == kPublicSchema ? "" : stated, name_without_schema(catalog.schema_of(name), name));
+  };
+  RenameObject names{object.name, moved(object.name)};
+  for (const ObjectPtr& index : catalog.indexes_of(object.name)) {
+    if (moved(index->name) != index->name) names.indexes.emplace_back(index->name, moved(index->name));
+  }
+  return names;
+}
+
 }  // namespace
 
 Result<Prepared> bind_statement(const StatementContext& context, const RenameStatement& statement) {
@@ -61,7 +79,13 @@ Result<Prepared> bind_statement(const StatementContext& context, const RenameSta
         fmt::format("cannot rename {} \"{}\", because {}", name_of(object->kind), object->name, obstacle),
         "drop it, and create it with the new name");
   }
-  WEIR_CHECK(check_name_conflict(context, statement.new_name, object->kind, CreateMode::kPlain));
+  WEIR_TRY(prepared.what, new_names_of(context, statement, *object));
+  const auto& names = std::get<RenameObject>(prepared.what);
+  prepared.is_skipped = statement.sets_schema && names.from == names.to;
+  if (prepared.is_skipped) return prepared;
+  WEIR_CHECK(check_name_conflict(context, {names.to, statement.new_name.at}, object->kind, CreateMode::kPlain));
+  for (const auto& [from, to] : names.indexes)
+    WEIR_CHECK(check_name_conflict(context, {to, statement.new_name.at}, ObjectKind::kIndex, CreateMode::kPlain));
   return prepared;
 }
 
@@ -95,16 +119,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CommentSt
     return context.text.error_at(statement.name.at, SqlState::kProgramLimitExceeded,
                                  fmt::format("the comment is longer than {} KiB", kCommentBytesMax >> 10));
   return Prepared{"COMMENT", SetComment{object->name, statement.column.text, statement.text}};
-}
-
-Result<Prepared> bind_statement(const StatementContext& context, const CreateSchemaStatement& statement) {
-  const Identifier& name = statement.name;
-  if (name.text != "public")
-    return context.text.error_at(name.at, SqlState::kFeatureNotSupported, fmt::format("cannot create schema \"{}\"", name.text),
-                                 "all objects are in the schema public");
-  if (!statement.if_not_exists)
-    return context.text.error_at(name.at, SqlState::kDuplicateSchema, "schema \"public\" already exists");
-  return Prepared{"CREATE SCHEMA", DropObjects{}, true};
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const RefreshViewStatement& statement) {

@@ -1,12 +1,17 @@
 // Binds CREATE VIEW and CREATE MATERIALIZED VIEW.
 #include "weir/sql/binder/options/idle_timeout.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
+#include "weir/sql/binder/statement/reader_view.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
 
 Result<Prepared> bind_statement(const StatementContext& context, const CreateViewStatement& statement) {
+  return statement.is_materialized ? bind_view_definition(context, statement) : bind_plain_view(context, statement);
+}
+
+Result<Prepared> bind_view_definition(const StatementContext& context, const CreateViewStatement& statement) {
   const ObjectKind kind = statement.is_materialized ? ObjectKind::kMaterializedView : ObjectKind::kView;
   const std::string tag = statement.is_materialized ? "CREATE MATERIALIZED VIEW" : "CREATE VIEW";
   WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, kind, statement.creation));

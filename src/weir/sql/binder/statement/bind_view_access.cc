@@ -56,7 +56,7 @@ std::string default_index_name(const CreateIndexStatement& statement, const Cata
   constexpr size_t kStemBytesMax = 50;  // the name must fit PostgreSQL's 63 bytes
   std::string stem = statement.view.text;
   for (const Identifier& column : statement.columns) stem += "_" + column.text;
-  size_t size = std::min(stem.size(), kStemBytesMax);
+  size_t size = std::min(stem.size(), kStemBytesMax + catalog.schema_of(stem).size());
   while (size < stem.size() && (static_cast<unsigned char>(stem[size]) & 0xc0) == 0x80) --size;  // not inside a character
   stem.resize(size);
   std::string name = stem + "_idx";
@@ -110,7 +110,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateInd
   WEIR_TRY(index->key, bind_index_columns(text, statement.columns, *view->plan->schema));
   index->text = text.at(context.at);
   // The stored statement must produce the same name at every start.
-  if (statement.name.text.empty()) index->text.insert(name.at.begin - context.at.begin, print_name(name.text) + " ");
+  if (statement.name.text.empty())
+    index->text.insert(name.at.begin - context.at.begin,
+                       print_object_name(context.catalog.schema_of(name.text), name.text) + " ");
   return Prepared{"CREATE INDEX", CreateIndex{std::move(index)}};
 }
 

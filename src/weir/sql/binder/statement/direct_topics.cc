@@ -105,6 +105,12 @@ Result<Prepared> bind_with_resolved_topics(const StatementContext& context, cons
 Result<Prepared> bind_with_topics(const StatementContext& context, const Statement& statement) {
   FunctionScope functions(context.catalog, FunctionScope::use_in(statement));
   WEIR_TRY(Prepared prepared, bind_with_resolved_topics(context, statement));
+  if (const ObjectPtr made = object_of(prepared);
+      made != nullptr && made->physical_plan != nullptr && !prepared.is_skipped && functions.session_use().reads_user) {
+    prepared.warning +=
+        fmt::format("{}{} \"{}\" has no session, so its current_user is \"weir\", and its settings are the defaults",
+                    prepared.warning.empty() ? "" : "\n", name_of(made->kind), made->name);
+  }
   FunctionCalls calls = functions.take_calls();
   if (calls.by_signature.empty()) return prepared;
   calls.add_names_to(prepared.reads);

@@ -48,6 +48,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const SilenceSt
 Result<Prepared> bind_statement(const StatementContext& context, const TestAlertStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const MoveJobStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const RestoreCatalogStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const AccessStatement& statement);
+// DROP SCHEMA
+Result<Prepared> bind_schema_drop(const StatementContext& context, const DropStatement& statement);
+// Errors: 3F000 unless it is public or a schema of CREATE SCHEMA.
+Result<void> check_schema_exists(const StatementContext& context, const Identifier& schema);
 
 // Resolves a column of an alert's query.
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema);

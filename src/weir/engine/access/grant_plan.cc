@@ -1,0 +1,338 @@
+#include "weir/engine/access/grant_plan.h"
+
+#include <algorithm>
+#include <map>
+#include <span>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/text.h"
+#include "weir/engine/catalog/owners.h"
+#include "weir/engine/query_error.h"
+#include "weir/engine/system/sample.h"
+#include "weir/sql/function_name.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/schema_names.h"
+
+namespace weir::engine {
+namespace {
+
+using client::AclBinding;
+using AccessAction = sql::AccessChange::Action;
+using AccessTarget = sql::AccessChange::Target;
+
+// Kafka's codes.
+constexpr int8_t kAclTopic = 2, kAclGroup = 3, kAclTransactionalId = 5;
+constexpr int8_t kAclLiteral = 3, kAclPrefixed = 4;
+constexpr int8_t kAclAllow = 3;
+constexpr int8_t kAclAll = 2, kAclRead = 3, kAclWrite = 4, kAclCreate = 5, kAclDelete = 6, kAclAlter = 7, kAclDescribe = 8,
+                 kAclDescribeConfigs = 10, kAclAlterConfigs = 11;
+// By their codes.
+constexpr std::string_view kAclResourceNames[] = {"",    "", "topic", "group", "cluster", "transactional_id", "delegation_token",
+                                                  "user"};
+constexpr std::string_view kAclOperationNames[] = {"",
+                                                   "",
+                                                   "all",
+                                                   "read",
+                                                   "write",
+                                                   "create",
+                                                   "delete",
+                                                   "alter",
+                                                   "describe",
+                                                   "cluster_action",
+                                                   "describe_configs",
+                                                   "alter_configs",
+                                                   "idempotent_write",
+                                                   "create_tokens",
+                                                   "describe_tokens",
+                                                   "two_phase_commit"};
+
+std::string_view acl_code_name(std::span<const std::string_view> names, int8_t code) {
+  return code >= 0 && std::cmp_less(code, names.size()) ? names[static_cast<size_t>(code)] : "";
+}
+
+AclBinding allowing(const std::string& principal, int8_t operation, std::string name, int8_t pattern = kAclLiteral,
+                    int8_t type = kAclTopic) {
+  return {type, std::move(name), pattern, principal, "*", operation, kAclAllow};
+}
+
+AclBinding membership_acl(const std::string& member, const std::string& role) {
+  return allowing(member, kAclDescribe, std::string(auth::kRoleGroupPrefix) + role, kAclLiteral, kAclGroup);
+}
+
+// Empty unless the ACL has the form of a membership.
+std::string role_of_acl(const AclBinding& acl) {
+  if (!acl.resource.starts_with(auth::kRoleGroupPrefix)) return "";
+  std::string role = acl.resource.substr(auth::kRoleGroupPrefix.size());
+  return acl == membership_acl(acl.principal, role) ? role : "";
+}
+
+// ALL is stored as single operations, so that one of them can be revoked. The Read of UPDATE may also be that of SELECT, so
+// REVOKE keeps it.
+std::set<int8_t> operations_of(const sql::AccessChange& change) {
+  std::set<int8_t> operations;
+  for (const sql::Privilege privilege : change.privileges) {
+    switch (privilege) {
+      case sql::Privilege::kAll:
+        operations.insert({kAclRead, kAclWrite});
+        if (change.action == AccessAction::kRevoke) operations.insert(kAclAll);
+        if (change.target != AccessTarget::kTablesInSchemas)
+          operations.insert({kAclCreate, kAclDelete, kAclAlter, kAclDescribe, kAclDescribeConfigs, kAclAlterConfigs});
+        break;
+      case sql::Privilege::kSelect:
+      case sql::Privilege::kExecute: operations.insert(kAclRead); break;
+      case sql::Privilege::kUpdate:
+      case sql::Privilege::kDelete:
+      case sql::Privilege::kTruncate:
+        if (change.action == AccessAction::kGrant) operations.insert(kAclRead);
+        [[fallthrough]];
+      case sql::Privilege::kInsert: operations.insert(kAclWrite); break;
+      case sql::Privilege::kUsage: operations.insert(kAclDescribe); break;
+      case sql::Privilege::kCreate: operations.insert(kAclCreate); break;
+    }
+  }
+  return operations;
+}
+
+// Whether `operation` on the object also needs that on its topic. Nothing else is granted there: the topic may be another team's.
+bool reaches_topic(const sql::Object& object, int8_t operation) {
+  if (object.topic.empty() || object.topic == object.name) return false;
+  return object.kind == sql::ObjectKind::kTable ? operation == kAclRead || operation == kAclWrite
+                                                : object.kind == sql::ObjectKind::kSource && operation == kAclRead;
+}
+
+std::string first_quoted_names(const Names& names) {
+  constexpr size_t kShownMax = 10;
+  std::string text;
+  size_t shown = 0;
+  for (const std::string& name : names) {
+    if (shown == kShownMax) return fmt::format("{} and {} more", text, names.size() - shown);
+    text += fmt::format("{}\"{}\"", shown++ == 0 ? "" : ", ", name);
+  }
+  return text;
+}
+
+class GrantPlanner {
+ public:
+  GrantPlanner(const sql::AccessChange& change, const Acls& acls, const sql::Catalog& catalog)
+      : change_(change), acls_(acls), catalog_(catalog), operations_(operations_of(change)) {}
+
+  Result<void> create_or_drop_role(const std::string& role) {
+    const bool creates = change_.action == AccessAction::kCreateRole;
+    const std::string principal = role_principal(role).text();
+    if (has_role(acls_, role) == creates) {
+      const std::string problem = fmt::format("role \"{}\" {}", role, creates ? "already exists" : "does not exist");
+      if (!change_.is_optional) return fail(creates ? SqlState::kDuplicateObject : SqlState::kUndefinedObject, problem);
+      append_warning(plan_.notices, problem + ", skipping");
+    } else if (creates) {
+      plan_.added.insert(membership_acl(principal, role));
+    } else {
+      for (const AclBinding& acl : acls_) {
+        if (acl.principal == principal || role_of_acl(acl) == role) plan_.removed.insert(acl);
+      }
+    }
+    return {};
+  }
+
+  Result<void> change_membership(const std::string& role, const auth::Principal& member) {
+    if (!has_role(acls_, role)) return fail(SqlState::kUndefinedObject, fmt::format("role \"{}\" does not exist", role));
+    if (member.type == auth::kRole || member.name == "*")
+      return fail(SqlState::kWrongObjectType, "only users and groups can be members of a role");
+    apply(membership_acl(member.text(), role));
+    return {};
+  }
+
+  Result<void> change_privileges(const std::string& name, const auth::Principal& grantee) {
+    if (grantee.type == auth::kGroup) {
+      return fail(query_error(SqlState::kWrongObjectType, "a group cannot have privileges",
+                              "Grant them to a role, and the role to the group."));
+    }
+    if (change_.target == AccessTarget::kObjects)
+      change_object(name, grantee.text());
+    else
+      change_schema(sql::schema_prefix(name), grantee.text());
+    return {};
+  }
+
+  // A prefix does not match exactly the topics of a schema's objects.
+  void explain_schema(const std::string& schema, const Names& topics) {
+    const std::string prefix = sql::schema_prefix(schema);
+    Names foreign;
+    for (auto topic = topics.lower_bound(prefix); topic != topics.end() && topic->starts_with(prefix); ++topic)
+      foreign.insert(*topic);
+    Names outside;
+    for (const sql::ObjectPtr& object : catalog_.objects_in(schema)) {
+      for (const std::string& topic : {object->topic, object->dead_letter_topic, object->late_topic}) foreign.erase(topic);
+      if (reaches_topic(*object, kAclRead) && !object->topic.starts_with(prefix)) outside.insert(object->name);
+    }
+    if (!foreign.empty())
+      append_warning(plan_.notices, fmt::format("the privileges also cover these topics, which begin with \"{}\": {}", prefix,
+                                                first_quoted_names(foreign)));
+    if (!outside.empty() && operations_.contains(kAclRead))
+      append_warning(plan_.notices, fmt::format("these relations need their own GRANT, because their topics do not begin with "
+                                                "\"{}\": {}",
+                                                prefix, first_quoted_names(outside)));
+  }
+
+  void explain_object(const std::string& name) {
+    const sql::ObjectPtr object = catalog_.find(name);
+    if (object == nullptr || object->kind != sql::ObjectKind::kView || object->reads.empty()) return;
+    append_warning(plan_.notices, fmt::format("a reader of view \"{}\" also needs SELECT on what it reads; a reader of a "
+                                              "materialized view does not",
+                                              name));
+  }
+
+  GrantPlan take() {
+    keep_shared_topics();
+    if (change_.action == AccessAction::kRevoke && plan_.removed.empty())
+      append_warning(plan_.warnings, "nothing was revoked; SHOW GRANTS and SHOW ROLES list what is granted");
+    return std::move(plan_);
+  }
+
+ private:
+  void apply(AclBinding acl) {
+    const bool grants = change_.action == AccessAction::kGrant;
+    if (acls_.contains(acl) != grants) (grants ? plan_.added : plan_.removed).insert(std::move(acl));
+  }
+
+  void change_object(const std::string& name, const std::string& principal) {
+    const bool is_topic = name.starts_with(sql::kTopicsSchema);
+    const std::string resource(is_topic ? std::string_view(name).substr(sql::kTopicsSchema.size())
+                                        : sql::without_parameter_types(name));
+    const sql::ObjectPtr object = is_topic ? nullptr : catalog_.find(name);
+    for (const int8_t operation : operations_) {
+      apply(allowing(principal, operation, resource));
+      if (object == nullptr || !reaches_topic(*object, operation)) continue;
+      apply(*of_topics_.insert(allowing(principal, operation, object->topic)).first);
+    }
+  }
+
+  void change_schema(const std::string& prefix, const std::string& principal) {
+    for (const int8_t operation : operations_) apply(allowing(principal, operation, prefix, kAclPrefixed));
+    if (change_.action == AccessAction::kRevoke && change_.target == AccessTarget::kTablesInSchemas) {
+      for (const sql::ObjectPtr& object : catalog_.objects_in(prefix.substr(0, prefix.size() - 1))) {
+        if (object->kind != sql::ObjectKind::kFunction) change_object(object->name, principal);
+      }
+    }
+    if (!operations_.contains(kAclDelete)) return;
+    // The team's Kafka clients need groups and transactions.
+    for (const int8_t operation : {kAclRead, kAclDelete}) apply(allowing(principal, operation, prefix, kAclPrefixed, kAclGroup));
+    apply(allowing(principal, kAclWrite, prefix, kAclPrefixed, kAclTransactionalId));
+  }
+
+  // Several relations can have one topic.
+  void keep_shared_topics() {
+    for (const AclBinding& acl : of_topics_) {
+      if (!plan_.removed.contains(acl)) continue;
+      for (const auto& [name, object] : catalog_.all()) {
+        if (object->topic != acl.resource || !reaches_topic(*object, acl.operation)) continue;
+        const AclBinding of_name = allowing(acl.principal, acl.operation, name);
+        if (acls_.contains(of_name) && !plan_.removed.contains(of_name)) plan_.removed.erase(acl);
+      }
+    }
+  }
+
+  const sql::AccessChange& change_;
+  const Acls& acls_;
+  const sql::Catalog& catalog_;
+  const std::set<int8_t> operations_;
+  Acls of_topics_;  // those that concern the topic of a named relation
+  GrantPlan plan_;
+};
+
+std::vector<SampledRow> role_rows(const Acls& acls) {
+  std::map<std::string, std::vector<auth::Principal>> members;
+  for (const AclBinding& acl : acls) {
+    const std::string role = role_of_acl(acl);
+    if (role.empty() || !has_role(acls, role)) continue;
+    std::vector<auth::Principal>& of_role = members[role];
+    auth::Principal member = auth::Principal::parse(acl.principal);
+    if ((member.type == auth::kUser || member.type == auth::kGroup) && member.name != "*") of_role.push_back(std::move(member));
+  }
+  std::vector<SampledRow> rows;
+  for (const auto& [role, of_role] : members) {
+    if (of_role.empty()) rows.emplace_back().text(role).text("").text("");
+    for (const auth::Principal& member : of_role) rows.emplace_back().text(role).text(ascii_lower(member.type)).text(member.name);
+  }
+  return rows;
+}
+
+std::vector<SampledRow> grant_rows(const Acls& acls) {
+  std::vector<AclBinding> sorted(acls.begin(), acls.end());
+  std::ranges::sort(sorted, {}, [](const AclBinding& acl) { return std::tie(acl.principal, acl); });
+  std::vector<SampledRow> rows;
+  for (const AclBinding& acl : sorted) {
+    if (!role_of_acl(acl).empty()) continue;
+    const auth::Principal grantee = auth::Principal::parse(acl.principal);
+    SampledRow& row = rows.emplace_back().text(ascii_lower(grantee.type)).text(grantee.name);
+    row.text(acl_code_name(kAclResourceNames, acl.resource_type)).text(acl.resource).boolean(acl.pattern_type == kAclPrefixed);
+    row.text(acl_code_name(kAclOperationNames, acl.operation))
+        .text(acl.permission == kAclAllow ? "allow" : "deny")
+        .text(acl.host);
+  }
+  return rows;
+}
+
+}  // namespace
+
+bool has_role(const Acls& acls, const std::string& role) {
+  return acls.contains(membership_acl(role_principal(role).text(), role));
+}
+
+Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std::vector<auth::Principal>& grantees,
+                                     const Acls& acls, const sql::Catalog& catalog, const Names& topics) {
+  GrantPlanner planner(change, acls, catalog);
+  const bool is_about_roles = change.target == AccessTarget::kRoles;
+  for (const std::string& name : change.names) {
+    if (grantees.empty()) WEIR_CHECK(planner.create_or_drop_role(name));
+    for (const auth::Principal& grantee : grantees)
+      WEIR_CHECK(is_about_roles ? planner.change_membership(name, grantee) : planner.change_privileges(name, grantee));
+    if (is_about_roles || change.action != AccessAction::kGrant) continue;
+    if (change.target == AccessTarget::kObjects)
+      planner.explain_object(name);
+    else
+      planner.explain_schema(name, topics);
+  }
+  return planner.take();
+}
+
+std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const sql::Catalog& catalog) {
+  std::vector<sql::RoleFacts::Grant> grants;
+  for (const AclBinding& acl : acls) {
+    const bool reads = acl.operation == kAclRead;
+    if (acl != allowing(acl.principal, reads ? kAclRead : kAclWrite, acl.resource)) continue;
+    const sql::ObjectPtr object = catalog.find(acl.resource);
+    if (object == nullptr) continue;
+    if (reaches_topic(*object, acl.operation) && !acls.contains(allowing(acl.principal, acl.operation, object->topic))) continue;
+    const std::string grantee = auth::Principal::parse(acl.principal).name;
+    grants.push_back(
+        {grantee == "*" ? "PUBLIC" : grantee, acl.resource, reads ? sql::Privilege::kSelect : sql::Privilege::kInsert});
+  }
+  return grants;
+}
+
+columnar::Schema access_columns(const sql::AccessChange& show) {
+  using enum columnar::TypeKind;
+  if (show.action == AccessAction::kShowRoles) return {{{"role", {kText}}, {"member_type", {kText}}, {"member", {kText}}}};
+  return {{{"grantee_type", {kText}},
+           {"grantee", {kText}},
+           {"resource_type", {kText}},
+           {"resource", {kText}},
+           {"is_prefix", {kBoolean}},
+           {"operation", {kText}},
+           {"permission", {kText}},
+           {"host", {kText}}}};
+}
+
+ViewRows access_rows(const sql::AccessChange& show, const Acls& acls) {
+  ViewRows rows{.schema = access_columns(show), .key = {}, .rows = {}, .frontier = {}};
+  for (SampledRow& row : show.action == AccessAction::kShowRoles ? role_rows(acls) : grant_rows(acls)) {
+    std::vector<columnar::Value>& values = rows.rows.emplace_back();
+    for (SampledRow::Cell& cell : row.cells) values.push_back({rows.schema.fields[values.size()].type, std::move(cell)});
+  }
+  return rows;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,29 @@
+// The first step of a change: finds the unit that a text replaces, and resolves the text's names.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/privileges.h"
+#include "weir/engine/ddl/unit_name.h"
+#include "weir/sql/names/resolved_text.h"
+
+namespace weir::engine {
+
+struct ChangeText {
+  std::string original;
+  Owner author;
+  UnitChoice unit = {};
+  std::vector<std::string> creates = {};  // known only for a unit
+  RemainingObjects rest = {};
+  sql::ResolvedText resolved = {};
+};
+
+// The caller holds the DDL lock.
+//
+// Errors: 55000 if the unit was loaded in another mode; those of Privileges::author_of() and sql::resolve_names().
+Task<Result<ChangeText>> read_change_text(EngineContext* context, const ObjectStore* store, Privileges* privileges,
+                                          std::string sql, const ExecuteOptions* options, const auth::Caller* caller);
+
+}  // namespace weir::engine

@@ -1,0 +1,44 @@
+// The statements for roles and privileges, and what queries can know about them. The engine stores both as ACLs.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace weir::sql {
+
+enum class Privilege : uint8_t { kAll, kSelect, kInsert, kUpdate, kDelete, kTruncate, kExecute, kUsage, kCreate };
+
+struct Grantee {
+  enum class Kind : uint8_t { kRoleOrUser, kUser, kGroup, kPublic };
+  Kind kind = Kind::kRoleOrUser;
+  std::string name = {};
+};
+
+struct AccessChange {
+  enum class Action : uint8_t { kCreateRole, kDropRole, kGrant, kRevoke, kShowRoles, kShowGrants };
+  enum class Target : uint8_t { kRoles, kObjects, kSchemas, kTablesInSchemas };
+
+  Action action = Action::kShowRoles;
+  Target target = Target::kRoles;
+  std::vector<std::string> names = {};  // of the target; a topic is named topics.NAME
+  std::vector<Privilege> privileges = {};
+  std::vector<Grantee> grantees = {};
+  bool is_optional = false;  // IF [NOT] EXISTS
+
+  bool only_reads() const { return action == Action::kShowRoles || action == Action::kShowGrants; }
+};
+
+// The roles as they apply to the user of a catalog.
+struct RoleFacts {
+  struct Grant {
+    std::string grantee;
+    std::string object;
+    Privilege privilege = Privilege::kSelect;  // or kInsert
+  };
+  std::vector<std::string> all = {};
+  std::vector<std::string> own = {};
+  std::vector<Grant> grants = {};  // known only while a query reads a table that lists them
+};
+
+}  // namespace weir::sql

@@ -1,0 +1,42 @@
+#include "weir/sql/names/search_path.h"
+
+#include <algorithm>
+
+#include "weir/base/is_among.h"
+#include "weir/base/text.h"
+#include "weir/sql/schema_names.h"
+
+namespace weir::sql {
+
+NameRules name_rules_of(const SessionContext* session, std::string_view user) {
+  NameRules rules;
+  if (session == nullptr) return rules;
+  const auto append_only = session->settings.find(kAppendOnlySetting);
+  rules.has_append_only_default = append_only == session->settings.end() || append_only->second == "on";
+  rules.load = session->load;
+  if (rules.load) rules.path = {rules.load->schema};
+  const auto setting = session->settings.find("search_path");
+  if (rules.load || setting == session->settings.end()) return rules;
+  for (std::string_view rest = setting->second; !rest.empty();) {
+    const size_t end = std::min(rest.find(','), rest.size());
+    std::string_view schema = trim(rest.substr(0, end), " \t\"");
+    rest.remove_prefix(std::min(end + 1, rest.size()));
+    if (schema == "$user") schema = user;
+    if (!schema.empty() && !is_system_schema(schema) && !schema.starts_with("pg_")) rules.path.emplace_back(schema);
+  }
+  if (rules.path.size() == 1 && rules.path.front() == kPublicSchema) rules.path.clear();
+  return rules;
+}
+
+std::vector<std::string> searched_schemas_of(const Catalog& catalog) {
+  std::vector<std::string> schemas;
+  for (std::string& schema : name_rules_of(catalog.session().get(), catalog.user()).path) {
+    if (!catalog.has_schema(schema)) schema = ascii_lower(schema);  // the setting has lost its quotes
+    if ((schema == kPublicSchema || catalog.has_schema(schema)) && !is_among(schemas, schema))
+      schemas.push_back(std::move(schema));
+  }
+  if (!is_among(schemas, kPublicSchema)) schemas.emplace_back(kPublicSchema);
+  return schemas;
+}
+
+}  // namespace weir::sql

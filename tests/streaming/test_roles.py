@@ -1,0 +1,128 @@
+"""The SQL statements for roles and privileges, and the objects that a role owns."""
+
+import subprocess
+import unittest
+
+from compat import identity
+from support.node import NodeTest, temporary_directory
+from support.secure_node import AuthenticatingNode
+from support.server import PSQL
+from support.waiting import WAIT_SECONDS, Failure
+
+
+class RoleTest(NodeTest):
+    def setUp(self):
+        self.keys = self.enterContext(temporary_directory()) + "/keys.json"
+        identity.make_keys(self.keys)
+        self.node = self.new_node(node_class=AuthenticatingNode)
+        self.node.overrides += [
+            "sasl.enabled.mechanisms=SCRAM-SHA-256,OAUTHBEARER",
+            f"sasl.oauthbearer.jwks.endpoint.url=file:{self.keys}",
+            "weir.oauthbearer.groups.claim=teams",
+        ]
+        self.node.start()
+        (self.node.work / "password").write_text("secret")
+        for user in ("alice", "bob"):
+            self.node.command("user", "add", user, "--password-file", self.node.work / "password")
+        self.eventually(lambda: self.query_as("bob", "SELECT 1"), ["1"])
+        self.node.query(
+            "CREATE TABLE orders (id int PRIMARY KEY, amount int) WITH (topic = 'orders-v1')",
+            "INSERT INTO orders VALUES (1, 10)",
+            "CREATE SCHEMA billing; CREATE ROLE finance; GRANT ALL ON SCHEMA billing TO finance;"
+            'GRANT SELECT ON orders TO finance; GRANT finance TO alice, GROUP "finance-team"',
+        )
+
+    def query_as(self, user, *statements):
+        """carol logs in with a token."""
+        login = f"user={user} password=secret"
+        if user == "carol":
+            login = f"user=token password={identity.make_token(self.keys, user, teams=['finance-team'])}"
+        address = f"host=127.0.0.1 port={self.node.port + 3} dbname=weir {login}"
+        options = [word for statement in statements for word in ("-c", statement)]
+        command = [PSQL, "-XAtq", "-v", "ON_ERROR_STOP=1", address, *options]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS)
+        if done.returncode != 0:
+            raise Failure(done.stderr)
+        return done.stdout.splitlines()
+
+    def assert_rejected(self, message, user, *statements):
+        with self.assertRaisesRegex(Failure, message):
+            self.query_as(user, *statements) if user else self.node.query(*statements)
+
+    def is_paused(self, view):
+        return self.node.query(f"SHOW CREATE MATERIALIZED VIEW {view}")[0].startswith("-- paused")
+
+    def test_privileges(self):
+        """Fails if a privilege gives more or less than its statements need, or applies later than its GRANT or REVOKE."""
+        admin = self.node.query
+        self.assertEqual(self.query_as("alice", "SELECT amount FROM orders"), ["10"])
+        self.assert_rejected("permission denied", "alice", "INSERT INTO orders VALUES (2, 0)")
+        self.assert_rejected("does not exist", "bob", "SELECT * FROM orders")
+        self.assert_rejected("alter the cluster", "alice", "GRANT finance TO bob")
+        self.query_as("alice", "CREATE TABLE billing.rates (id int PRIMARY KEY)", "INSERT INTO billing.rates VALUES (1)")
+        admin("GRANT UPDATE ON orders TO bob", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
+        self.assertEqual(self.query_as("bob", "UPDATE orders SET amount = 11", "SELECT * FROM billing.rates"), ["1"])
+        self.assert_rejected("permission denied", "bob", "DROP TABLE billing.rates")
+        listed = "SELECT grantee, privilege_type FROM information_schema.role_table_grants WHERE grantee <> 'weir' ORDER BY 1, 2"
+        self.assertEqual(admin(listed), ["bob|INSERT", "bob|SELECT", "finance|SELECT"])
+        self.assertEqual(self.query_as("alice", listed), ["finance|SELECT"])
+
+        admin("CREATE SOURCE raw (id int) WITH (topic = 'orders-v1', format = 'json')", "GRANT SELECT ON raw TO bob")
+        admin("REVOKE ALL ON orders FROM bob", "REVOKE SELECT ON ALL TABLES IN SCHEMA billing FROM bob")
+        self.assertEqual(self.query_as("bob", "SELECT DISTINCT id FROM raw"), ["1"])
+        granted = ["user|bob|topic|orders-v1|f|read|allow|*", "user|bob|topic|raw|f|read|allow|*"]
+        self.assertEqual(self.query_as("bob", "SHOW GRANTS", "SHOW ROLES"), granted)
+        self.assertEqual(admin("SHOW ROLES"), ["finance|group|finance-team", "finance|user|alice"])
+        admin("DROP ROLE finance")
+        self.assertEqual(admin("SHOW GRANTS", "SHOW ROLES"), granted)
+
+    def test_mistakes_change_nothing(self):
+        before = self.node.query("SHOW GRANTS", "SHOW ROLES")
+        for message, statement in {
+            "already exists": "CREATE ROLE alice",
+            'role "finances" does not exist': "GRANT finance, finances TO bob",
+            "only users and groups": "GRANT finance TO PUBLIC",
+            "a group cannot have privileges": "GRANT SELECT ON orders TO bob, GROUP g",
+            "public cannot have privileges": "GRANT ALL ON SCHEMA public TO bob",
+            '"missing" does not exist': "GRANT SELECT ON orders, missing TO bob",
+        }.items():
+            self.assert_rejected(message, None, statement)
+        self.assertEqual(self.node.query("SHOW GRANTS", "SHOW ROLES"), before)
+
+    def test_ownership(self):
+        """Fails if an object depends on the login of its author, or runs on after its owner has lost the role."""
+        create = "CREATE MATERIALIZED VIEW billing.{} AS SELECT sum(amount) FROM orders"
+        self.assert_rejected("use SET ROLE", "carol", create.format("shared"))
+        self.assert_rejected("permission denied to set role", "bob", "SET ROLE finance")
+        self.assert_rejected("permission denied to set role", "bob", "SELECT set_config('role', 'finance', false)")
+        self.assertEqual(self.query_as("carol", "SET ROLE finance", create.format("shared"), "SELECT current_user"), ["carol"])
+        self.query_as(
+            "alice", create.format("own"), create.format("given"), "ALTER MATERIALIZED VIEW billing.given OWNER TO finance"
+        )
+        self.node.query("CREATE TABLE private (n int)", "GRANT SELECT ON private TO alice")
+        self.assert_rejected(
+            "could not run as its owner",
+            "alice",
+            "SET ROLE finance",
+            "CREATE MATERIALIZED VIEW billing.m AS SELECT * FROM private",
+        )
+        self.assert_rejected("owns objects", None, "DROP ROLE finance")
+
+        self.node.query("REVOKE finance FROM alice")
+        self.eventually(lambda: self.is_paused("billing.own"))
+        self.node.query("INSERT INTO orders VALUES (2, 5)")
+        self.eventually(lambda: self.query_as("carol", "SELECT * FROM billing.shared, billing.given"), ["15|15"])
+        self.node.query("GRANT finance TO alice")
+        self.eventually(lambda: self.query_as("alice", "SELECT * FROM billing.own"), ["15"])
+
+    def test_a_plain_view_sees_the_user_and_its_roles(self):
+        self.node.query(
+            "CREATE VIEW me AS SELECT current_user AS name, pg_has_role('finance', 'member') AS is_member",
+            "GRANT SELECT ON me TO PUBLIC",
+        )
+        rows = [self.query_as(user, "SELECT * FROM me") for user in ("alice", "bob", "carol")]
+        self.assertEqual(rows, [["alice|t"], ["bob|f"], ["carol|t"]])
+
+
+if __name__ == "__main__":
+    unittest.main()
