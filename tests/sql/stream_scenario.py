@@ -10,6 +10,7 @@ from queries import Relation, Select
 from scenario import PHASES, Kind, Scenario, Step
 from sorts import SORTS, any_value, literal, quoted
 from stream_queries import DELAY, WATERMARK, StreamQueries, minutes, selected
+from tool_steps import add_tool_steps
 from type_steps import type_steps
 
 STARTS = ("2020-03-28 21:00Z", "2020-10-24 20:00Z")  # a few hours before the clocks change in Berlin
@@ -200,4 +201,6 @@ def scenario_of(seed: int) -> Scenario:
         scenario.steps += type_steps(scenario.rng)
     if seed % 12 == 1:
         add_function_steps(scenario)
+    if seed % 6 == 5:
+        add_tool_steps(scenario)
     return scenario

@@ -14,7 +14,7 @@ weir_add_python_tests(streaming ci streaming QUICK alert_examples)
 # The tests of DDL run in both deployments.
 set(only_resume -k position -k new_partition)  # the others use a group already, or roll back all topics
 foreach(name dashboards forced_drop functions jobs manual rename resume saved_versions source_options subscribe table_changes
-             tables view_statements)
+             tables tool_queries view_statements)
   set(tier ${WEIR_REPETITIONS})
   if(name MATCHES "^(jobs|resume|view_statements)$")
     set(tier ci)
