@@ -46,7 +46,7 @@ class SchemaTest(PostgresTest):
         self.eventually(lambda: node.sink_records("dev.warehouse"), [("1", '{"id":1,"total":300}')])
         self.eventually(lambda: len(node.firings("dev.large")), 1)
         node.restart()
-        with self.assertRaisesRegex(Failure, "was loaded with --schema dev and without --live"):
+        with self.assertRaisesRegex(Failure, "has objects that were loaded without --live"):
             self.load(changed, "--schema", "dev", "--live")
         for statement in (
             "DROP SINK public.export",
@@ -64,6 +64,35 @@ class SchemaTest(PostgresTest):
         self.eventually(lambda: node.query("SELECT total FROM exported ORDER BY 1"), ["6", "8"])
         self.eventually(lambda: postgres.query("SELECT total FROM warehouse ORDER BY 1"), ["6", "8"])
         self.eventually(lambda: {mail["Subject"] for mail in node.mail.messages}, {"total 6", "total 8"})
+
+    def test_a_copy_does_not_mix_with_other_objects(self):
+        """Fails if a prefix, a forgotten --live or SET SCHEMA lets a copy reach production, or its test rows do."""
+        node = self.node
+
+        def assert_refused(message, text, *options):
+            with self.assertRaisesRegex(Failure, message):
+                self.load(text, "--unit", "other", *options)
+
+        table = "CREATE TABLE stock (id int PRIMARY KEY)"
+        node.query(f"{table} WITH (topic = 'shop.stock')", "CREATE SCHEMA shop", "CREATE VIEW shop.own AS SELECT 1 AS n")
+        node.create_topic("shop.foreign")
+        assert_refused('topic "shop.stock", which is in use', table, "--schema", "shop")
+        assert_refused(
+            'topic "shop.foreign", which is in use', "CREATE SINK s FROM stock WITH (topic = 'foreign')", "--schema", "shop"
+        )
+        assert_refused("not part of a copy", "CREATE OR REPLACE VIEW own AS SELECT 2 AS n", "--schema", "shop")
+        self.load("CREATE SINK s FROM stock WITH (topic = 'feed')", "--schema", "team", "--live")
+        assert_refused("loaded with --live", "CREATE OR REPLACE SINK s FROM stock WITH (topic = 'feed')", "--schema", "team")
+
+        for _ in range(2):
+            self.load(table, "--schema", "dev")
+            node.query("INSERT INTO dev.stock VALUES (666)", "DROP SCHEMA dev CASCADE")
+        assert_refused("has the records of a copy", table, "--schema", "dev", "--live")
+        self.load(table, "--schema", "dev")
+        node.query("ALTER TABLE dev.stock SET SCHEMA shop")
+        self.load(table, "--schema", "dev")
+        self.assertEqual(node.query("SELECT * FROM shop.stock", "SELECT count(*) FROM dev.stock"), ["666", "0"])
+        self.assertIn("no schema of search_path exists", node.psql("SET search_path = dve", "DELETE FROM stock").stderr)
 
     def test_search_path(self):
         """Fails if a write falls back to public, or if a stored view or a cached plan follows a later path."""

@@ -107,6 +107,7 @@ class RoleTest(NodeTest):
             "CREATE MATERIALIZED VIEW billing.m AS SELECT * FROM private",
         )
         self.assert_rejected("owns objects", None, "DROP ROLE finance")
+        self.query_as("alice", create.format("shared").replace("CREATE", "CREATE OR REPLACE"))
 
         self.node.query("REVOKE finance FROM alice")
         self.eventually(lambda: self.is_paused("billing.own"))
@@ -114,6 +115,33 @@ class RoleTest(NodeTest):
         self.eventually(lambda: self.query_as("carol", "SELECT * FROM billing.shared, billing.given"), ["15|15"])
         self.node.query("GRANT finance TO alice")
         self.eventually(lambda: self.query_as("alice", "SELECT * FROM billing.own"), ["15"])
+
+    def test_a_file_of_a_role(self):
+        """Fails if a load without --role takes the objects, or if an error about the team's own objects is hidden."""
+        file, login = self.node.work / "billing.sql", self.node.work / "alice.properties"
+        login.write_text(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.jaas.config="
+            'org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="secret";\n'
+        )
+
+        def load(text, *options):
+            file.write_text(text)
+            self.node.command("sql", "load", file, "--schema", "billing", "--live", "--command-config", login, *options)
+
+        view = "CREATE MATERIALIZED VIEW totals AS SELECT id{} FROM orders"
+        load(view.format(", amount"), "--role", "finance")
+        load(view.format(", amount") + "; CREATE MATERIALIZED VIEW added AS SELECT id FROM totals")
+        self.query_as("alice", "CREATE VIEW billing.reader AS SELECT amount FROM billing.totals")
+        with self.assertRaisesRegex(Failure, 'column "amount" does not exist'):
+            load(view.format(""))
+        self.node.query("CREATE VIEW secret AS SELECT amount FROM billing.totals")
+        with self.assertRaisesRegex(Failure, "not authorized to describe"):
+            load(view.format(""))
+        self.query_as("alice", "CREATE MATERIALIZED VIEW billing.own AS SELECT id FROM orders")
+        self.node.query("REVOKE finance FROM alice")
+        self.eventually(lambda: self.is_paused("billing.own"))
+        self.assertEqual([self.is_paused(f"billing.{name}") for name in ("totals", "added")], [False, False])
+        self.assertIn("keeps its topic", self.node.psql("ALTER TABLE orders SET SCHEMA billing").stderr)
 
     def test_a_plain_view_sees_the_user_and_its_roles(self):
         self.node.query(

@@ -6,6 +6,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/auth/principal.h"
+#include "weir/auth/roles.h"
 #include "weir/base/is_among.h"
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/failover/catalog_change.h"
@@ -52,8 +54,10 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
   for (const std::string& owner : owners) {
     warnings.push_back(
         fmt::format("objects of {} do not run until they have an owner here, because users and ACLs are not restored\n"
-                    "create the user with its ACLs, and run REASSIGN OWNED",
-                    owner));
+                    "{}",
+                    owner,
+                    auth::Principal::parse(owner).type == auth::kRole ? "create the role with its privileges"
+                                                                      : "create the user with its ACLs, and run REASSIGN OWNED"));
   }
 }
 

@@ -63,6 +63,7 @@ void SessionRegistry::Entry::begin_statement(std::string_view sql, int64_t now_u
 RequestPtr SessionRegistry::Entry::new_request() const {
   auto request = std::make_shared<Request>();
   request->session.pid = activity_.pid;
+  request->session.server_start_us = registry_.start_us_;
   request->session.sessions.reserve(registry_.entries_.size());
   for (const auto& [pid, entry] : registry_.entries_) request->session.sessions.push_back(entry->shared_activity());
   return request;

@@ -58,6 +58,8 @@ class SessionRegistry {
     SignalTarget& target_;
   };
 
+  // For pg_postmaster_start_time().
+  void set_start_time(int64_t start_us) { start_us_ = start_us; }
   // Handles a CancelRequest. Does nothing unless `pid` and `secret` match a session.
   void cancel(int32_t pid, int32_t secret);
   // Sends the signals of a statement that has succeeded, to the sessions that still exist.
@@ -66,6 +68,7 @@ class SessionRegistry {
  private:
   std::map<int32_t, Entry*> entries_;
   int32_t last_pid_ = 0;
+  int64_t start_us_ = 0;
 };
 
 }  // namespace weir::engine

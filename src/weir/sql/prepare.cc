@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/columnar/expression/clock_literal.h"
 #include "weir/columnar/value_limit.h"
+#include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/binder/statement/replace.h"
 #include "weir/sql/binder/statement/source_tables.h"
@@ -150,7 +152,11 @@ Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& c
     const columnar::ZoneContext zone = zone_of_statement(*statement, after);
     const columnar::TimeZoneScope zone_scope(zone);
     const StatementContext context{source, after, statement->at};
-    const auto bind = [&] { return bind_with_topics(context, *statement); };
+    const auto bind = [&] {
+      const bool runs_once = FunctionScope::use_in(*statement) == FunctionScope::Use::kAdHoc;
+      const columnar::LiteralClock clock(runs_once ? std::optional(now) : std::nullopt);
+      return bind_with_topics(context, *statement);
+    };
     Result<Prepared> bound = bind();
     if (!bound && statement->is_explain && convert_to_ad_hoc(*statement)) bound = bind();
     // The binder may have reworded or ignored the error of a cancellation.
@@ -223,6 +229,9 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   WEIR_TRY(const ResolvedText resolved, resolve_names(text, catalog, rules, false));
   Result<std::vector<Prepared>> prepared = prepare_resolved(resolved.text, catalog, parameters, now);
   if (!prepared) return fail(resolved.in_original(text, prepared.error()));
+  std::vector<std::string>& warnings = catalog.session()->effects.warnings;
+  if (!resolved.warning.empty() && std::ranges::find(warnings, resolved.warning) == warnings.end())
+    warnings.push_back(resolved.warning);
   return prepared;
 }
 

@@ -140,7 +140,7 @@ ObjectEntry new_entry(const sql::Object& object, const ExecuteOptions& options) 
   if (object.kind == sql::ObjectKind::kSchema) return entry;
   entry.unit = options.unit;
   entry.origin = options.origin;
-  if (!options.unit.empty() && options.request != nullptr) entry.load = options.request->session.load;
+  if (options.request != nullptr) entry.load = options.request->session.load;
   return entry;
 }
 

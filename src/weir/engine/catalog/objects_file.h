@@ -134,7 +134,7 @@ struct ObjectEntry {
   uint64_t message_tag = 0;                                   // of an alert: chosen at its creation, and kept by every edit
   std::vector<WarningAcknowledgement> acknowledgements = {};  // some may no longer apply
   bool has_lost_state = false;               // weir tier restore has brought it back, and it has not been rebuilt since
-  std::optional<sql::SchemaLoad> load = {};  // how its unit was loaded
+  std::optional<sql::SchemaLoad> load = {};  // how it was loaded
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }
@@ -157,6 +157,7 @@ struct TableTopic {
     kOmittedColumn,  // a new definition has omitted the column with the field `column` and the declaration `value`
     kDroppedField,   // ALTER TABLE has dropped the column with the field `column`
     kMovedFrom,      // ALTER TABLE has copied the rows of the table `column` here from the topic `value`
+    kOfCopy,         // an isolated load has written to the topic with the ID `value`
     kUnknown,        // of a later release; `value` is its text
   };
   std::string name;

@@ -122,6 +122,20 @@ Task<Names> Privileges::with_visible_inputs(const auth::Caller* caller, Names na
   co_return names;
 }
 
+Task<bool> Privileges::sees_all_affected(const auth::Caller* caller, const Names* names) {
+  if (!is_restricted(*caller)) co_return true;
+  const VisibleObjects visible = co_await visible_objects(caller);
+  const sql::Catalog& catalog = store_.objects().catalog;
+  const auto is_visible = [&](const std::string& name) {
+    const sql::ObjectPtr object = catalog.find(name);
+    return object == nullptr || (visible.describable.contains(name) && visible.can_see_definition(*object) &&
+                                 visible.can_see_dependencies(*object, catalog));
+  };
+  co_return std::ranges::all_of(*names, [&](const std::string& name) {
+    return is_visible(name) && std::ranges::all_of(catalog.dependents(name), is_visible);
+  });
+}
+
 Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<RequiredPrivilege> required) {
   if (!is_restricted(*caller) || required.empty()) co_return Result<void>();
   const std::vector<bool> may = co_await are_allowed(caller, &required);
@@ -250,7 +264,12 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
     const bool user_exists = is_same_user(owned.first->user, current_id);
     const std::vector<bool> may = co_await are_allowed(&caller, &owned.required);
     for (size_t i = 0; i < may.size(); ++i) {
-      if (!user_exists) {
+      if (!user_exists && caller.principal.type == auth::kRole) {
+        pause(owned.objects[i],
+              fmt::format("role {0}, the owner of this object or of a view that it reads, does not exist; create it "
+                          "with its privileges, or run REASSIGN OWNED BY {0} TO ...",
+                          as_identifier(caller.principal.name)));
+      } else if (!user_exists) {
         pause(owned.objects[i],
               fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
                           "... to assign a new owner",

@@ -14,7 +14,6 @@
 #include "weir/engine/catalog/owners.h"
 #include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/catalog/visible_objects.h"
-#include "weir/engine/request.h"
 
 namespace weir::engine {
 
@@ -41,8 +40,10 @@ class Privileges {
   Task<std::shared_ptr<const sql::RoleFacts>> roles_of(const auth::Caller* caller);
   // The caller and its roles, in the form of ObjectEntry::owner.
   Task<Names> identities_of(const auth::Caller* caller);
-  // The owner of new objects: the role of the session, or else the caller. Errors: 42501 unless the caller may act as that role.
-  Task<Result<Owner>> author_of(const auth::Caller* caller, const Request* request);
+  // The owner of new objects after SET ROLE `role`, which can be "none". Errors: 42501 unless the caller may act as that role.
+  Task<Result<Owner>> author_of(const auth::Caller* caller, std::string role);
+  // Whether the caller may see the objects `names`, all that read them, and the inputs of both.
+  Task<bool> sees_all_affected(const auth::Caller* caller, const Names* names);
   // Whether the new objects could run with the permissions of `author`, which has none of the groups of the caller's login.
   // `catalog` has the objects. Errors: kTopicAuthorizationFailed.
   Task<Result<void>> check_author(const std::vector<sql::Prepared>* prepared, const sql::Catalog* catalog,

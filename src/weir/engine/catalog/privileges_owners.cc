@@ -29,9 +29,7 @@ Task<Names> Privileges::identities_of(const auth::Caller* caller) {
   co_return identities;
 }
 
-Task<Result<Owner>> Privileges::author_of(const auth::Caller* caller, const Request* request) {
-  const auto setting = request->session.settings.find("role");
-  const std::string role = setting == request->session.settings.end() ? "none" : setting->second;
+Task<Result<Owner>> Privileges::author_of(const auth::Caller* caller, std::string role) {
   const std::shared_ptr<const sql::RoleFacts> roles = co_await roles_of(caller);
   if (roles != nullptr && role != "none" && role != caller->principal.name) {
     if (!is_among(roles->all, role)) co_return fail(SqlState::kUndefinedObject, fmt::format("role \"{}\" does not exist", role));
@@ -88,8 +86,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    "objects have no owners, because authentication is disabled on this node");
   }
-  const Request without_role;
-  WEIR_CO_TRY(const Owner user, co_await author_of(caller, &without_role));
+  WEIR_CO_TRY(const Owner user, co_await author_of(caller, "none"));
   const std::shared_ptr<const sql::RoleFacts> roles = co_await roles_of(caller);
   const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->principal.name);
   const bool is_about_others = (!is_to_caller && !is_among(roles->own, change->to)) || !change->from.empty();

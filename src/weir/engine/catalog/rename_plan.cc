@@ -39,6 +39,13 @@ void rename_in_file(ObjectsFile& file, const std::string& from, const std::strin
     if (entry.previous) rename_in_recipe(entry.previous->recipe, from, to, schema);
     if (entry.name != from) continue;
     entry.name = to;
+    // The file could no longer define it, and would drop it.
+    if (const std::string prefix = entry.load ? sql::schema_prefix(entry.load->schema) : "";
+        from.starts_with(prefix) && !to.starts_with(prefix)) {
+      entry.unit.clear();
+      entry.origin.clear();
+      entry.load.reset();
+    }
     // A subscription to the new name must notice that it now means another view.
     if (entry.kind == sql::ObjectKind::kMaterializedView) entry.since_us = now_us;
     if (!entry.pause || entry.pause->cause != Pause::Cause::kUser || entry.is_saved()) continue;
@@ -120,6 +127,27 @@ Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Pr
     }
   }
   return plan;
+}
+
+Warnings rename_warnings(const Objects& before, const Objects& next, const sql::RenameObject& rename, bool has_acls) {
+  const ObjectEntry* const old = before.entry(rename.from);
+  const ObjectEntry* const now = next.entry(rename.to);
+  Warnings warnings;
+  if (old == nullptr) return warnings;
+  if (!old->unit.empty() && (now == nullptr || !now->unit.empty())) {
+    append_warning(warnings, fmt::format("\"{}\" is defined in \"{}\"; change its name there too, or the next load drops it",
+                                         old->name, old->unit));
+  }
+  const std::string& topic = before.catalog.find(old->name)->topic;
+  const std::string_view of_topic = before.catalog.schema_of(topic);
+  if (has_acls && !topic.empty() && before.catalog.schema_of(rename.from) != before.catalog.schema_of(rename.to) &&
+      of_topic != before.catalog.schema_of(rename.to)) {
+    append_warning(warnings,
+                   fmt::format("\"{}\" keeps its topic \"{}\": whoever may use that topic still can, and the privileges on "
+                               "the new schema do not cover it",
+                               rename.to, topic));
+  }
+  return warnings;
 }
 
 std::vector<std::string_view> split_at_renames(std::string_view text) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "weir/engine/catalog/objects.h"
+#include "weir/engine/warnings.h"
 #include "weir/streams/state/copy_log.h"
 
 namespace weir::engine {
@@ -30,5 +31,8 @@ Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Pr
 bool is_rename(const sql::Prepared& prepared);
 // Splits a valid text into runs of statements that either all rename objects, or all do something else.
 std::vector<std::string_view> split_at_renames(std::string_view text);
+
+// `next` has the objects after all renames of the text.
+Warnings rename_warnings(const Objects& before, const Objects& next, const sql::RenameObject& rename, bool has_acls);
 
 }  // namespace weir::engine

@@ -46,8 +46,8 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(name)) return "";
   if (privilege.is_on_cluster)
     return fmt::format("; to grant the permission, run: weir acl allow {} describe cluster", principal.name);
-  // A generated name differs in each attempt.
-  const std::string_view prefix = generated_topic_prefix(privilege.name);
+  // A generated name differs in each attempt, and the name of a schema is the prefix of its objects.
+  const std::string_view prefix = name.ends_with('.') ? std::string_view(name) : generated_topic_prefix(privilege.name);
   return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
                      verb_of(privilege.permission), prefix.empty() ? name : fmt::format("'{}*'", prefix));
 }

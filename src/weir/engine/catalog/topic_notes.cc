@@ -40,7 +40,7 @@ void TopicNotes::check_id(const Uuid& id) {
 
 void TopicNotes::forget_records() {
   std::erase_if(entries_, [&](const TableTopic& one) {
-    return one.name == topic_ && one.fact != Fact::kCreated && one.fact != Fact::kMovedFrom;
+    return one.name == topic_ && one.fact != Fact::kCreated && one.fact != Fact::kMovedFrom && one.fact != Fact::kOfCopy;
   });
 }
 

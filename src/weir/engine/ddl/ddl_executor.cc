@@ -16,6 +16,7 @@
 #include "weir/engine/ddl/alert_silences.h"
 #include "weir/engine/ddl/change_description.h"
 #include "weir/engine/ddl/change_report.h"
+#include "weir/engine/ddl/copy_guard.h"
 #include "weir/engine/ddl/created_topics.h"
 #include "weir/engine/ddl/edit_inputs.h"
 #include "weir/engine/ddl/forced_drop.h"
@@ -274,7 +275,19 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   if (topic.replaced != nullptr) add_table_switch(store_.objects(), *topic.replaced, topic.keeps_rows, edit);
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());
-  if (!plan) co_return fail(privileges_.is_restricted(*caller) ? redacted_plan_error(plan.error()) : plan.error());
+  if (!plan) {
+    Names affected = defined;
+    affected.insert(edit.dropped.begin(), edit.dropped.end());
+    for (const ObjectEntry& entry : rest.removed) affected.insert(entry.name);
+    // The saved versions of a REVERT may have other inputs.
+    const bool sees_all = co_await privileges_.sees_all_affected(caller, &affected);
+    const bool may_know = !privileges_.is_restricted(*caller) || (sees_all && !affected.empty() && edit.reverted.empty());
+    co_return fail(may_know ? plan.error() : redacted_plan_error(plan.error()));
+  }
+  if (input->load) {
+    WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, *input->load));
+    WEIR_CO_CHECK(co_await check_written_topics(&context_, &store_.objects(), &plan->next, &*input->load));
+  }
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects(), context_.options.sender.console_url));
   if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
   apply_pauses(text.prepared, plan->next.file);
@@ -310,6 +323,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics_of(&context_, &text.with_implicit, &text.results));
   WEIR_CO_CHECK(co_await prepare_connector_sources(&context_, &store_, change));
+  if (input->load)
+    WEIR_CO_CHECK(co_await note_topics_of_copies(&context_, &store_.objects(), &plan->next, &*input->load, &chosen.topics));
   default_topics_.record(std::move(chosen.topics), plan->next);
   WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));  // with the notes about tables
   co_await record_first_offsets(&context_, &*plan);
@@ -344,11 +359,11 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
   if (!plan && privileges_.is_restricted(*caller))
     co_return fail(plan.error().sql_state(), "cannot rename, because an object could not continue from its state");
   if (!plan) co_return fail(plan.error());
+  if (const auto& load = options->request->session.load)
+    WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, *load));
   for (size_t i = 0; i < text->prepared.size(); ++i) {
-    const ObjectEntry* const entry = store_.objects().entry(std::get<sql::RenameObject>(text->prepared[i].what).from);
-    if (entry == nullptr || entry->unit.empty()) continue;
-    text->results[i].warnings = as_warnings(fmt::format(
-        "\"{}\" is defined in \"{}\"; change its name there too, or the next load drops it", entry->name, entry->unit));
+    text->results[i].warnings = rename_warnings(store_.objects(), plan->next, std::get<sql::RenameObject>(text->prepared[i].what),
+                                                context_.options.authorizer != nullptr);
   }
   if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));

@@ -31,7 +31,9 @@ struct EngineHost::Running {
 
 EngineHost::EngineHost(runtime::Shard& caller_shard, runtime::Shard& engine_shard, runtime::Environment& environment,
                        Duration lock_wait)
-    : caller_shard_(caller_shard), engine_shard_(engine_shard), environment_(environment), lock_wait_(lock_wait) {}
+    : caller_shard_(caller_shard), engine_shard_(engine_shard), environment_(environment), lock_wait_(lock_wait) {
+  sessions_.set_start_time(wall_ms() * 1000);
+}
 
 // In a simulated crash, the calls in progress must return their permits before the engine is destroyed.
 EngineHost::~EngineHost() {

@@ -1,0 +1,25 @@
+// Keeps the copies of isolated loads apart from all other objects (docs/schemas.md). sql/names/isolation.h rewrites a text, and
+// these checks judge its effects on what exists.
+//
+// Errors: 55000; 42501 for a change of an object that is not a copy. Also propagates errors from read_topic_extent().
+#pragma once
+
+#include <vector>
+
+#include "weir/engine/catalog/objects.h"
+#include "weir/engine/context.h"
+
+namespace weir::engine {
+
+// A schema has either copies or the objects of live loads.
+Result<void> check_schema_mode(const Objects& before, const sql::SchemaLoad& load);
+// An isolated load may replace, rename and drop only its schema's copies.
+Result<void> check_changed_objects(const Objects& before, const Objects& next, const sql::SchemaLoad& load);
+// A copy may write only to new topics and to those of earlier copies. A live object must not get the records of a copy.
+Task<Result<void>> check_written_topics(EngineContext* context, const Objects* before, const Objects* next,
+                                        const sql::SchemaLoad* load);
+// Call it once the topics exist. `notes` becomes ObjectsFile::table_topics.
+Task<Result<void>> note_topics_of_copies(EngineContext* context, const Objects* before, const Objects* next,
+                                         const sql::SchemaLoad* load, std::vector<TableTopic>* notes);
+
+}  // namespace weir::engine
