@@ -70,7 +70,7 @@ class Capturing(PostgresSourceTest):
             "numeric(10,2)": "-0.50",
             "numeric(5,-2)": "12300",
             "text": 'a "b" \\ ü\t😀',
-            "char(4)": "ab",
+            "char(4)": "a cd",
             "date": "0044-03-15 BC",
             "pg_catalog.timestamptz": "0044-03-15 12:00 BC",
             "varchar": "__debezium_unavailable_value",

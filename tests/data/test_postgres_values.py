@@ -1,6 +1,7 @@
 """Edge values of PostgreSQL's types, through the source's snapshot and stream, views and the sink."""
 
 import json
+import signal
 import subprocess
 
 from postgres_source_support import PostgresSourceTest
@@ -23,7 +24,7 @@ EXACT = {
     "numeric(3,5)": ["0.00999"],
     "numeric(5,-2)": ["-9999900"],
     "text": ["", " ", "NULL", "null", '{a,"b"}\\', "\x01\t\r\n\x7f", "\u2028\ufeff\uffff\U0010ffff", "\\u0000", "it's"],
-    "char(3)": ["", "a"],
+    "char(3)": ["  a", "a c"],
     "bytea": ["", "\\x00", "\\x5c78", "\\xfffefd"],
     "uuid": ["0" * 32, "f" * 32],
     "date": [*INFINITE, "4714-11-24 BC", "0001-12-31 BC", "0001-01-01", "0012-03-04", "10000-01-01", "5874897-12-31"],
@@ -113,6 +114,42 @@ class Values(PostgresSourceTest):
         self.assert_same('SELECT id, "numeric(65,30)"::numeric(30,4), money::numeric, "json"::jsonb, "json[]"::jsonb[] FROM {}t')
         self.assert_same('SELECT unnest("numeric(80,50)[]")::numeric(9,4) FROM {}t')
         self.assert_same('SELECT sum("numeric(65,30)")::numeric(30,4), avg("numeric(65,30)")::numeric(30,4) FROM {}t')
+
+    def test_padding_is_removed(self):
+        # Property: char(n) behaves like its cast to text, in the snapshot, the stream and keys, and after a restart.
+        self.pg(
+            "CREATE DOMAIN code AS char(4); CREATE TABLE t (k char(4) PRIMARY KEY, d code, a char(3)[], s text)",
+            "INSERT INTO t VALUES ('', ' a', '{a,NULL,\" \"}', ''), ('a', E'a\\t', '{}', 'a'), ('b', 'b', NULL, 'b ')",
+        )
+        self.create_source("t", ", snapshot_chunk_rows = 1")
+        for change in ("INSERT INTO t VALUES ('c', 'c', '{c}', 'c')", "UPDATE t SET k = 'd' WHERE k = 'a'"):
+            self.wait_for_state("running")
+            self.pg(change)
+            self.assert_same("SELECT k::text, length(k), d || '.', a::text[], k = 'b', k = s FROM {}t")
+            self.assert_same("SELECT x.k::text, y.s FROM {0}t x JOIN {0}t y ON x.k = y.s")
+            self.node.restart()
+
+    def test_padding_of_older_source(self):
+        # Property: a source that planner version 6 has started keeps the padding after an edit. Fails if a row gets a second key.
+        self.pg("CREATE TABLE t (k char(4) PRIMARY KEY, n int); INSERT INTO t VALUES ('a', 1), ('b', 1)")
+        sleepers = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND datname = current_database()"
+        # An open transaction delays the slot, and thus the first position.
+        with self.background("psql", "-c", "SELECT txid_current(), pg_sleep(600)"):
+            self.eventually(lambda: self.pg(f"SELECT count(backend_xid) {sleepers}"), ["1"])
+            self.create_source("t")
+            self.node.stop(signal.SIGTERM)
+            self.pg(f"SELECT pg_terminate_backend(pid) {sleepers}")
+        (path,) = self.node.work.glob("data/**/sql/objects")
+        catalog = json.loads(path.read_text())
+        for entry in catalog["objects"]:
+            entry["planner"] = 6
+        path.write_text(json.dumps(catalog))
+        self.node.start()
+        self.assert_same("SELECT * FROM {}t")
+        self.create_source("t", ", snapshot_chunk_rows = 7", verb="CREATE OR REPLACE")
+        self.assertIn('"planner":7', path.read_text())
+        self.pg("UPDATE t SET n = 2 WHERE k = 'a'; DELETE FROM t WHERE k = 'b'")
+        self.assert_same("SELECT * FROM {}t")
 
     def test_infinity_in_views(self):
         # Property: infinite times work as keys, in comparisons with the clock and in binary results, and do not move a watermark.

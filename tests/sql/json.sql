@@ -52,6 +52,11 @@ SELECT greatest('1e40'::jsonb, '5')::float8, ARRAY['10'::jsonb] > ARRAY['9'::jso
 --> 1e+40|t|t|t
 SELECT '1e-50'::jsonb::int, '-2.5000000000000000000000000000000000000000001'::jsonb::int, '2.4999999999999999999999999999999999999999999'::jsonb::int, '3e38'::jsonb::real;
 --> 0|-3|2|3e+38
+SELECT '1e40'::jsonb = '10E+39', '{"a": [1.50e40, "1e40"]}'::jsonb = '{"a": [15e39, "1e40"]}', '["1e40"]'::jsonb = '["10e39"]', '0e-50'::jsonb = '0', '1e40'::jsonb = '-1e40', '[2, 1e-50]'::jsonb @> '0.1e-49';
+--> t|t|f|t|f|t
+SELECT count(*), count(DISTINCT j), min(j::float8) FROM (VALUES ('1e40'::jsonb), ('10000000000000000000000000000000000000000'), ('1.0E40'), ('1e41')) t (j) GROUP BY j ORDER BY j;
+--> 3|1|1e+40
+--> 1|1|1e+41
 -- ours
 SELECT (repeat('[', 33) || repeat(']', 33))::jsonb;
 --> error: jsonb value is nested too deeply; the limit is 32 levels

@@ -14,6 +14,9 @@
 // order. ORDER BY and < use an ordered key instead, with a type byte, then the text of a string, a number, or the item count and
 // the items of an array or object, each name before its value. A number is its sign, exponent and digits. Planner versions 1 to 5
 // encode it as a numeric, which misplaces those that a numeric cannot hold.
+//
+// Such a number is followed by its spelling in an ordered key, and keeps its spelling in the other key, unless the TimeZoneScope
+// has compares_json_by_value. It is then written as 0.DIGITSeEXPONENT in the other key, or as a numeric if one has its value.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -177,8 +180,7 @@ void put_json_number_key(std::string& key, std::string_view json) {
   put_key(key, number.exponent);
   key.append(number.digits) += kTextEnd;
   if (number.sign < 0) reverse_key_order(key, begin);
-  // As for json_equal(), 1e40 differs from 10e39.
-  if (json.find_first_of("eE") != std::string_view::npos) key += normalized_json_text(json);
+  if (json.find_first_of("eE") != std::string_view::npos && !compares_json_by_value()) key += normalized_json_text(json);
   key += kTextEnd;
 }
 
@@ -197,7 +199,7 @@ void put_json_number_key_v1(std::string& key, std::string_view json) {
 }
 
 void put_json_key(std::string& key, std::string_view json) {
-  if (json.find('.') == std::string_view::npos) return put_key(key, json);
+  if (!json.contains('.') && !(compares_json_by_value() && has_wide_json_number(json))) return put_key(key, json);
   put_key(key, std::string_view(normalized_json_text(json)));
 }
 

@@ -4,7 +4,7 @@
 // Format:
 // - Key (key.cc): the keys of the values, concatenated, so a prefix of the columns is a prefix of the bytes. NULL sorts last.
 //   Equal values have equal bytes: 1.0 and 1.00, 0.0 and -0.0, '1 month' and '30 days'. The key of a jsonb value preserves only
-//   equality; use an ordered key to sort.
+//   equality; use an ordered key to sort. For numbers such as 1e40, both depend on the current TimeZoneScope.
 // - Row, format 1: one cell per column. A cell is a byte (0 for NULL, 1 for a value), then the value: fixed-width as in memory,
 //   or a varint length and the bytes.
 //

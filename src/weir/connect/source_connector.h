@@ -150,6 +150,8 @@ class SourceConnector {
 struct SourceIdentity {
   std::string name;        // of the source
   std::string cluster_id;  // of the Kafka cluster; with `name` it identifies remote resources
+  // Whether the source may remove the padding of char(n) if it is new. make_source_connector() sets it from the options.
+  bool trims_captured_chars = false;
 };
 
 // A factory reads `options` and performs no I/O. Its caller rejects the options that it has not read.

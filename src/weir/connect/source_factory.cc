@@ -30,7 +30,8 @@ Result<std::unique_ptr<SourceConnector>> make_source_connector(Context& context,
   Options reader(options);
   const auto* const kind = std::ranges::find(kSourceKinds, reader.connector(), &SourceKind::connector);
   if (kind == std::end(kSourceKinds)) return reader.invalid("connector", "expected " + streams::source_connectors_text());
-  WEIR_TRY(std::unique_ptr<SourceConnector> connector, kind->make(context, identity, reader));
+  const SourceIdentity complete{identity.name, identity.cluster_id, options.trims_captured_chars};
+  WEIR_TRY(std::unique_ptr<SourceConnector> connector, kind->make(context, complete, reader));
   WEIR_CHECK(reader.check_all_read());
   return connector;
 }

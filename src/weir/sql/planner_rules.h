@@ -66,7 +66,10 @@ struct PlannerRules {
   bool casts_array_elements = version >= 6;      // in ARRAY[...]::type[], each by itself
   bool replays_expiring_windows = version >= 6;  // a sink inlines the views that have them
 
-  bool tracks_alert_rows = version >= 7;  // each row of an alert's key has its own delay and firing
+  bool tracks_alert_rows = version >= 7;        // each row of an alert's key has its own delay and firing
+  bool reads_dates_with_offset = version >= 7;  // a field of a record can be "2000-01-01Z"
+  bool compares_json_by_value = version >= 7;   // the jsonb numbers 1e40 and 10e39 are equal, and have one key
+  bool trims_captured_chars = version >= 7;     // a new PostgreSQL source removes the padding of char(n)
 
   // Functions follow PostgreSQL at the ends of their ranges and for rare template patterns; docs/internals/columnar.md lists
   // them.

@@ -14,7 +14,7 @@ namespace {
 
 columnar::ZoneContext zone_of_session(const SessionContext& session) {
   const auto found = session.settings.find("timezone");
-  columnar::ZoneContext context = found == session.settings.end() ? columnar::ZoneContext() : zone_of_setting(found->second);
+  columnar::ZoneContext context = found == session.settings.end() ? zone_of_setting({}) : zone_of_setting(found->second);
   const auto style = session.settings.find("datestyle");
   context.is_day_first = style != session.settings.end() && style->second == kDayFirstDateStyle;
   const auto intervals = session.settings.find("intervalstyle");
@@ -25,8 +25,8 @@ columnar::ZoneContext zone_of_session(const SessionContext& session) {
 }  // namespace
 
 columnar::ZoneContext zone_of_setting(const std::optional<std::string>& value) {
-  if (!value) return {};
-  return {.zone = columnar::TimeZone::find_setting(*value).value_or(columnar::TimeZone())};
+  if (!value) return {.zone = {}, .compares_json_by_value = true};
+  return {.zone = columnar::TimeZone::find_setting(*value).value_or(columnar::TimeZone()), .compares_json_by_value = true};
 }
 
 columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalog& catalog) {
@@ -41,7 +41,8 @@ columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalo
           .has_infinite_times = rules.has_infinite_times,
           .has_wide_json_numbers = rules.has_wide_json_numbers,
           .has_dates_with_offset = rules.has_dates_with_offset,
-          .handles_edge_cases = rules.handles_edge_cases};
+          .handles_edge_cases = rules.handles_edge_cases,
+          .compares_json_by_value = rules.compares_json_by_value};
 }
 
 std::string time_zone_warning(std::string_view name, const SessionContext& session) {

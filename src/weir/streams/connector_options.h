@@ -20,6 +20,7 @@ struct ConnectorOption {
 struct ConnectorOptions {
   ConnectorOption connector;            // connector = 'postgres'
   std::vector<ConnectorOption> others;  // in the order written
+  bool trims_captured_chars = false;    // the planner rule of this name
 };
 
 }  // namespace weir::streams

@@ -11,6 +11,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/graph_node.h"
+#include "weir/streams/json_key_scope.h"
 #include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/ops/upsert.h"
 #include "weir/streams/plan_cost.h"
@@ -37,6 +38,7 @@ constexpr uint64_t kSmallCallsPerSample = 31;
 
 template <typename Call>
 Step timed(GraphNode& node, uint64_t rows, Call call) {
+  const JsonKeyScope keys(node.compares_json_by_value);
   const bool is_small = rows < kTimedRowsMin;
   if (is_small && ++node.small_calls % kSmallCallsPerSample != 0) return call();
   const uint64_t began = thread_cpu_ns();
@@ -113,6 +115,7 @@ struct Graph::State {
                      .edges = {edge},
                      .is_window = closes_windows(plan),
                      .waits_for_table = plan.temporal && plan.temporal->kind == TemporalMatch::Kind::kVersion});
+    nodes.back().compares_json_by_value = plan.compares_json_by_value;
     nodes.back().has_ttl = plan.ttl_us != 0;
     nodes.back().at.inputs.resize(plan.inputs.size());
     nodes.back().step = &plan;
@@ -403,7 +406,10 @@ std::vector<Table*> Graph::spillable_tables() {
 }
 
 void Graph::on_restored() {
-  for (const GraphNode& node : state_->nodes) node.op->on_restored();
+  for (const GraphNode& node : state_->nodes) {
+    const JsonKeyScope keys(node.compares_json_by_value);
+    node.op->on_restored();
+  }
 }
 
 bool Graph::needs_epoch(TimestampUs now) const {

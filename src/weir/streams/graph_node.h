@@ -32,6 +32,7 @@ struct GraphNode {
   Frontier at;                   // the watermarks of the current epoch
   IdleRelease release = {};
   bool has_ttl = false;
+  bool compares_json_by_value = false;
   bool emits_on_window_close = false;
   StepStatistics totals = {};
   uint64_t epoch_rows = 0;         // the input of the current epoch

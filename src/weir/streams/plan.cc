@@ -164,6 +164,7 @@ std::string attributes_text(const PlanNode& node) {
     add("end", rank.frame.end_offset);
   }
   if (node.method != nullptr) text += "; method " + node.method->stored_text(node);
+  if (node.compares_json_by_value) text += "; json by value";
   if (node.is_shared) text += "; shared";
   return text;
 }

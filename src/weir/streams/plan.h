@@ -65,6 +65,7 @@ struct SourceDefinition {
   std::string checkpoint_topic = {};            // for a captured table: the topic that has its cuts (cut.h)
   std::optional<int64_t> idle_timeout_us = {};  // may be kNeverIdleUs; nullopt: the default of each reader
   std::string late_topic = {};                  // gets the records that are late for a reader (late/late_records.h)
+  bool reads_dates_with_offset = false;         // as in columnar::ZoneContext
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;
@@ -203,6 +204,7 @@ struct PlanNode {
   std::shared_ptr<const StepMethod> method;               // null: the general operator of `kind`
   std::shared_ptr<const PlanProperties> leaf_properties;  // kSource, kView
   bool is_shared = false;                                 // several steps read this node, and it is computed once
+  bool compares_json_by_value = false;                    // it has jsonb keys, and follows the planner rule of this name
 };
 
 // The identity of a plan: one indented line per step, root first. Alerts store this text with their state, so the text of an

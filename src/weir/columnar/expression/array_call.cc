@@ -222,6 +222,7 @@ class Quantified final : public Compound {
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     std::vector<ExpressionPtr> sides = substitute_arguments(by);
+    const TimeZoneScope zone(zone_.context());
     return std::make_shared<Quantified>(std::move(sides[0]), std::move(sides[1]), test_, is_all_);
   }
 
@@ -256,6 +257,7 @@ class Quantified final : public Compound {
     ColumnPtr elements = elements_of(arrays.text(0), arrays.type.element);
     if (elements->rows == 0 || elements->rows > kHashedElementsMax) return nullptr;
     elements = converted(1, elements);
+    const TimeZoneScope zone(zone_.context());
     ValueSet set;
     for (uint32_t i = 0; i < elements->rows; ++i) set.add(*elements, i);
     const ColumnPtr found = set.test(*converted(0, values), is_all_);
@@ -292,6 +294,7 @@ class Quantified final : public Compound {
 
   ExpressionPtr test_;
   bool is_all_;
+  CapturedZone zone_{false};
 };
 
 Result<ExpressionPtr> folded_call(ExpressionPtr made) {

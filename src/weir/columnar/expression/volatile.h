@@ -1,5 +1,5 @@
-// Calls of random(). A call is a placeholder whose evaluation fails, because expressions are copied and evaluated repeatedly. The
-// planner replaces each call with a column, whose values are drawn once (streams/ops/random_map.h).
+// Calls of random() and gen_random_uuid(). A call is a placeholder whose evaluation fails, because expressions are copied and
+// evaluated repeatedly. The planner replaces each call with a column, whose values are drawn once (streams/ops/random_map.h).
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,7 @@ namespace weir::columnar {
 
 // `number` distinguishes the calls of one statement in their text. Calls with equal seeds still get different values.
 ExpressionPtr make_random(uint32_t number, uint64_t seed);
+ExpressionPtr make_random_uuid(uint32_t number);
 // Whether `expression` contains a call.
 bool is_volatile(const Expression& expression);
 // Appends the calls that are not yet in `calls`.
@@ -21,7 +22,9 @@ ExpressionPtr substitute_random_calls(const Expression& expression, const std::v
                                       const std::vector<ExpressionPtr>& by);
 // The text of the expression without the numbers of its calls.
 std::string unnumbered_text(const ExpressionPtr& expression);
-// New values for a call, in [0, 1). Not for cryptographic use.
+// New values for a call. Those of random() are in [0, 1) and can be predicted; UUIDs come from a cryptographic generator.
 ColumnPtr draw_random_values(const Expression& call, uint32_t rows);
+// Evaluates an expression that may contain calls, with new values for each row.
+ColumnPtr evaluate_with_random_values(const ExpressionPtr& expression, const Batch& batch, RowErrors& errors);
 
 }  // namespace weir::columnar

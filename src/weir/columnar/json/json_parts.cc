@@ -2,8 +2,12 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
+#include "weir/columnar/json/json_number.h"
 #include "weir/columnar/json/json_scan.h"
 #include "weir/columnar/json/json_text.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 
@@ -17,6 +21,38 @@ size_t end_of_string(std::string_view json, size_t at) {
     if (at == json.size() || json[at] == '"') break;
   }
   return at + 1;
+}
+
+// The first number that a numeric cannot hold; only such a number has kept its exponent. Empty if there is none.
+std::string_view first_wide_number(std::string_view json) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  for (size_t at = 0; at < json.size();) {
+    if (json[at] != '-' && !is_digit(json[at])) {
+      at = json[at] == '"' ? end_of_string(json, at) : at + 1;
+      continue;
+    }
+    const size_t begin = at;
+    while (++at < json.size() && (is_digit(json[at]) || json[at] == '.')) continue;
+    const bool has_exponent = at < json.size() && (json[at] == 'e' || json[at] == 'E');
+    if (has_exponent) at = std::min(json.find_first_of(",]}", at), json.size());
+    const std::string_view number = json.substr(begin, at - begin);
+    if (has_exponent || (number.size() > kNumericDigitsMax && !parse_numeric(number))) return number;
+  }
+  return {};
+}
+
+// One spelling for each value, which is that of a numeric if possible.
+std::string with_uniform_wide_numbers(std::string_view json) {
+  std::string uniform;
+  for (std::string_view wide; !(wide = first_wide_number(json)).empty();) {
+    const auto begin = static_cast<size_t>(wide.data() - json.data());
+    const JsonNumber number = split_json_number(wide);
+    const std::string text = fmt::format("{}0.{}e{}", number.sign < 0 ? "-" : "", number.digits, number.exponent);
+    const std::optional<Numeric> narrow = parse_numeric(text);
+    uniform.append(json.substr(0, begin)).append(narrow ? text_of(*narrow) : text);
+    json.remove_prefix(begin + wide.size());
+  }
+  return uniform.append(json);
 }
 
 constexpr uint64_t kJsonComparisonUnits = 60;
@@ -122,10 +158,15 @@ void append_json_characters(std::string& out, std::string_view json) {
 bool json_equal(std::string_view a, std::string_view b) {
   if (a == b) return true;
   const bool has_fraction = a.find('.') != std::string_view::npos || b.find('.') != std::string_view::npos;
-  return has_fraction && normalized_json_text(a) == normalized_json_text(b);
+  const bool has_other_forms = has_fraction || (compares_json_by_value() && (has_wide_json_number(a) || has_wide_json_number(b)));
+  return has_other_forms && normalized_json_text(a) == normalized_json_text(b);
 }
 
+bool has_wide_json_number(std::string_view json) { return !first_wide_number(json).empty(); }
+
 std::string normalized_json_text(std::string_view json) {
+  std::string uniform;
+  if (compares_json_by_value() && has_wide_json_number(json)) json = uniform = with_uniform_wide_numbers(json);
   std::string key;
   key.reserve(json.size());
   for (size_t at = 0; at < json.size();) {

@@ -38,10 +38,12 @@ std::optional<std::string_view> json_element(std::string_view json, int64_t inde
 // Appends a string without its quotes and escapes, or any other value unchanged.
 void append_json_characters(std::string& out, std::string_view json);
 
-// Compares by value: 1.50 equals 1.5.
+// Compares by value: 1.50 equals 1.5. 1e40 equals 10e39 only if the current TimeZoneScope has compares_json_by_value.
 bool json_equal(std::string_view a, std::string_view b);
-// Returns a normalized text that is identical for equal values: trailing fractional zeros are removed.
+// Returns a normalized text that is identical for the values that json_equal() finds equal.
 std::string normalized_json_text(std::string_view json);
+// Whether `json` has a number that a numeric cannot hold, and that therefore has kept its spelling.
+bool has_wide_json_number(std::string_view json);
 // PostgreSQL's containment operator @>, whose time can be the product of the sizes. The result is unspecified if `work` stops.
 bool json_contains(std::string_view whole, std::string_view part, RowWork& work);
 // PostgreSQL's operator ?: whether the quoted `name` is a key, an element or the value itself.

@@ -1,5 +1,5 @@
 // The canonical text in which jsonb values are stored. It is the text that PostgreSQL prints: {"a": 1.50, "bb": [true, null]}.
-// Two values are equal if their texts are, apart from trailing fractional zeros (json_parts.h).
+// Two values are equal if their texts are, apart from the spelling of numbers (json_parts.h).
 //
 // Format:
 // - Keys are sorted by length, then by bytes. Of duplicate keys, the last one wins.

@@ -25,6 +25,9 @@ struct ZoneContext {
   bool handles_edge_cases = true;     // and for the rule of this name in sql/planner_rules.h
   bool is_day_first = false;          // DateStyle has DMY
   bool has_iso_intervals = false;     // IntervalStyle is iso_8601
+  // These two follow the planner rules of the same names. They are off outside all scopes, where stored keys are written.
+  bool reads_dates_with_offset = false;
+  bool compares_json_by_value = false;
 };
 
 inline bool has_date(TypeKind kind) {
@@ -57,6 +60,7 @@ class TimeZoneScope {
 
 inline const TimeZone& session_zone() { return TimeZoneScope::current().zone; }
 inline bool handles_edge_cases() { return TimeZoneScope::current().handles_edge_cases; }
+inline bool compares_json_by_value() { return TimeZoneScope::current().compares_json_by_value; }
 
 // The context of the scope in which an expression was created.
 class CapturedZone {

@@ -262,7 +262,7 @@ std::vector<std::string> read_column_names(CapturedTable& table, const QueryResu
 
 // Sets the captured columns and the fingerprint.
 void read_columns(CapturedTable& table, const CatalogRow& catalog, const QueryResult& columns, const Settings& settings,
-                  const ListedTable& listed) {
+                  const ListedTable& listed, bool trims_padding) {
   std::string version = catalog.text(kTableVersion);
   for (const size_t row : column_rows_of(table, columns)) {
     const auto number = [&](ColumnsQueryColumn column) { return integer_of(columns.text(row, column)); };
@@ -273,9 +273,11 @@ void read_columns(CapturedTable& table, const CatalogRow& catalog, const QueryRe
     if (awaits_refresh || columns.text(row, kIsGenerated) == "t" || find_column(table.excluded, number(kColumnNumber)) != nullptr)
       continue;
     ValueType type = value_type_of(static_cast<uint32_t>(number(kBaseType)), static_cast<int32_t>(number(kBaseModifier)),
-                                   number(kDimensions) == 1, static_cast<int16_t>(catalog.number(kMoneyScale)));
+                                   number(kDimensions) == 1, static_cast<int16_t>(catalog.number(kMoneyScale)), trims_padding);
     const bool is_text = is_among(settings.text_columns, postgres::TableName{listed.relation, name});
-    if (is_text || number(kDimensions) > 1 || (is_key && !is_key_type(type.type))) type = {};
+    // No snapshot follows if a column of type text enters text_columns, so its values must not change.
+    const bool needs_text = is_text || (is_key && !is_key_type(type.type));
+    if (number(kDimensions) > 1 || (needs_text && type.type.kind != columnar::TypeKind::kText)) type = {};
     const RelationColumn column{name, static_cast<uint32_t>(number(kDeclaredType)),
                                 static_cast<int32_t>(number(kDeclaredModifier))};
     version += fmt::format(" {} {} {} {} {} {}", number(kColumnNumber), name, column.type, columns.text(row, kColumnVersion),
@@ -356,7 +358,7 @@ CapturedTable captured_table_of(const CatalogRow& row, const QueryResult& column
   table.skip_unless(check_replica_identity(row, table, key));
   table.publishing.is_possible = !table.stop;
   table.skip_unless(exclude_columns(settings, listed, progress, table));
-  read_columns(table, row, columns, settings, listed);
+  read_columns(table, row, columns, settings, listed, position.trims_padding);
   table.skip_unless(set_table_key(table, key));
   table.has_invalid_column_list = table.publishing.is_possible && table.stop;
   table.skip_unless(check_table_access(row, table.name, settings));

@@ -110,7 +110,8 @@ bool ChangeDecoder::bind(uint32_t oid, Relation& relation) const {
     const bool is_same = found && current.fields[*found].column.type == column.type;
     is_current = is_current && is_same && current.fields[*found].column.modifier == column.modifier;
     // The change may be older than the table's definition.
-    format.add(column, is_same ? current.fields[*found].type : value_type_of(column.type, column.modifier, false, 2));
+    const ValueType older = value_type_of(column.type, column.modifier, false, 2, position_.trims_padding);
+    format.add(column, is_same ? current.fields[*found].type : older);
   }
   for (const size_t index : current.key) {
     if (const auto found = format.find(current.fields[index].column.name)) format.key.push_back(*found);

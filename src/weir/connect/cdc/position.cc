@@ -78,6 +78,7 @@ std::string position_text(const Position& position) {
     json.field("recovery", position.recovery.text()).field("cluster", position.cluster);
     json.field("original_slot", position.original_slot);
   }
+  if (position.trims_padding) json.field("trim_padding", true);
   json.field("lsn", position.lsn)
       .field("restart_lsn", position.restart_lsn)
       .field("partial_commit_lsn", position.partial_commit_lsn);
@@ -111,6 +112,7 @@ Result<Position> parse_position(std::string_view text) {
     position.cluster = json.text(json["cluster"]);
     position.original_slot = json.text(json["original_slot"]);
   }
+  if (json["trim_padding"] != nullptr) position.trims_padding = json.flag(json["trim_padding"]);
   position.lsn = count("lsn");
   position.restart_lsn = count("restart_lsn");
   position.partial_commit_lsn = count("partial_commit_lsn");

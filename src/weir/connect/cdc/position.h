@@ -82,6 +82,7 @@ struct Position {
   Uuid recovery = {};
   std::string cluster = {};  // that wrote the position
   std::string original_slot = {};
+  bool trims_padding = false;  // of char(n) values. It never changes, because the keys in the topics depend on it
 };
 
 std::string position_text(const Position& position);

@@ -75,6 +75,7 @@ class PostgresSource final : public SourceConnector {
   void set_declared_tables(const std::vector<SourceTable>& tables) override { declared_ = tables; }
   Result<void> set_position(std::string_view position) override {
     WEIR_TRY(stored_, parse_position(position));
+    if (position.empty()) stored_.trims_padding = settings_.trims_padding;
     plan_ = plan_slot(settings_, stored_, context_.recoveries());
     return {};
   }
@@ -127,6 +128,7 @@ class PostgresSource final : public SourceConnector {
     position.recovery = plan_.recovery;
     position.cluster = settings_.cluster_id;
     position.original_slot = plan_.original_slot;
+    position.trims_padding = stored_.trims_padding;
     position.tables = progress_of_tables(listed_, stored_, start, needs_slot);
     for (TableProgress& table : position.tables) {
       // A large value may come from a transaction that the promoted standby did not receive.

@@ -78,6 +78,7 @@ std::string ownership_condition(const Settings& settings) {
 Result<Settings> read_settings(const SourceIdentity& identity, Options& options) {
   Settings settings;
   settings.source = identity.name;
+  settings.trims_padding = identity.trims_captured_chars;
   settings.owner = settings.cluster_id = identity.cluster_id;
   WEIR_TRY(settings.server, read_postgres_server(options));
   WEIR_CHECK(read_table_lists(settings, options));

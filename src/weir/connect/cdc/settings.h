@@ -40,6 +40,7 @@ struct Settings {
   int64_t chunk_rows_max = 0;
   bool snapshots_on_schema_change = true;
   bool snapshots_on_database_change = false;
+  bool trims_padding = false;    // applies only if the source has no position yet
   std::optional<bool> failover;  // by default, if the server has failover slots
   Duration timeout = {};
 };

@@ -39,6 +39,7 @@ constexpr BuiltinType kBuiltinTypes[] = {
     {2950, TypeKind::kUuid, Encoding::kString},
     {3802, TypeKind::kJsonb, Encoding::kJson},
 };
+constexpr uint32_t kPaddedCharOid = 1042;
 constexpr int16_t kMoneyDigits = 19;
 constexpr int32_t kModifierOffset = 4;  // a numeric's modifier is this plus (precision << 16 | scale)
 
@@ -83,6 +84,7 @@ void append_timestamp(std::string& out, std::string_view text) {
 void append_scalar(std::string& out, const ValueType& type, std::string_view text) {
   switch (type.encoding) {
     case Encoding::kString: break;
+    case Encoding::kTrimmed: text = text.substr(0, text.find_last_not_of(' ') + 1); break;
     case Encoding::kBoolean: out += text == "t" ? "true" : "false"; return;
     case Encoding::kNumber:
       // NaN, Infinity, or a sign that readers of JSON discard.
@@ -107,8 +109,9 @@ void append_scalar(std::string& out, const ValueType& type, std::string_view tex
 
 }  // namespace
 
-ValueType value_type_of(uint32_t oid, int32_t modifier, bool is_array, int16_t money_scale) {
+ValueType value_type_of(uint32_t oid, int32_t modifier, bool is_array, int16_t money_scale, bool trims_padding) {
   ValueType mapped{.money_scale = money_scale};
+  if (oid == kPaddedCharOid && trims_padding) mapped.encoding = Encoding::kTrimmed;
   for (const BuiltinType& builtin : kBuiltinTypes) {
     if (builtin.oid != oid) continue;
     mapped.type.kind = builtin.kind;

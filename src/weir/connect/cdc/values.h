@@ -15,7 +15,7 @@
 namespace weir::connect::cdc {
 
 struct ValueType {
-  enum class Encoding : uint8_t { kString, kBoolean, kNumber, kMoney, kTimestamp, kJson, kBase64 };
+  enum class Encoding : uint8_t { kString, kBoolean, kNumber, kMoney, kTimestamp, kJson, kBase64, kTrimmed };
   columnar::Type type = {.kind = columnar::TypeKind::kText};
   Encoding encoding = Encoding::kString;  // for an array, of its elements
   int16_t money_scale = 0;
@@ -23,7 +23,8 @@ struct ValueType {
 
 // `oid` and `modifier` describe a base type, or the elements of an array. Unknown types, such as enums, map to text.
 // `money_scale` is the number of fractional digits of the type money, which depends on the server's locale.
-ValueType value_type_of(uint32_t oid, int32_t modifier, bool is_array, int16_t money_scale);
+// If `trims_padding`, a char(n) value loses its trailing spaces, as in PostgreSQL's cast to text.
+ValueType value_type_of(uint32_t oid, int32_t modifier, bool is_array, int16_t money_scale, bool trims_padding = false);
 
 // Whether a relation's primary key can have this type. Other key columns are read as text.
 bool is_key_type(const columnar::Type& type);

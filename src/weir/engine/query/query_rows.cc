@@ -7,6 +7,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/json_key_scope.h"
 
 namespace weir::engine {
 
@@ -64,6 +65,7 @@ void QueryRows::add(const Batch& input) {
 void QueryRows::collect(const Batch& input) {
   const auto batch = static_cast<uint32_t>(batches_.size());
   const size_t before = entries_.size();
+  const streams::JsonKeyScope scope(true);
   std::string key;
   for (uint32_t row = 0; row < input.rows; ++row) {
     const int64_t weight = input.weight(row);

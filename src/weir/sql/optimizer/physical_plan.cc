@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 
+#include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/optimizer/shared_steps.h"
 #include "weir/sql/system_views.h"
@@ -15,6 +16,51 @@ namespace {
 using streams::PlanNode;
 using streams::PlanProperties;
 using streams::PlanPtr;
+
+bool is_json_type(const columnar::Type& type) {
+  return type.kind == columnar::TypeKind::kJsonb || type.element == columnar::TypeKind::kJsonb;
+}
+bool is_json_value(const columnar::ExpressionPtr& value) { return value != nullptr && is_json_type(value->type()); }
+
+bool aggregate_has_json_keys(const columnar::Aggregate& aggregate) {
+  using enum columnar::AggregateExtension::Function;
+  if (aggregate.argument == nullptr) return false;
+  const bool is_extended = aggregate.extension != nullptr;
+  const bool is_packed = aggregate.kind == columnar::AggregateKind::kCollect ||
+                         (is_extended && (aggregate.extension->function == kMaxBy || aggregate.extension->function == kMinBy));
+  if (!is_packed) return (aggregate.is_distinct || is_extended) && is_json_value(aggregate.argument);
+  const auto& parts = aggregate.argument->operands();  // the value, then its sort keys
+  return !parts.empty() && std::any_of(parts.begin() + (aggregate.is_distinct ? 0 : 1), parts.end(), is_json_value);
+}
+
+bool has_json_keys(const PlanNode& step) {
+  using enum PlanNode::Kind;
+  return (step.kind != kMap && step.kind != kUnnest && std::ranges::any_of(step.columns, is_json_value)) ||
+         std::ranges::any_of(step.join_keys, is_json_value, &streams::JoinKey::left) ||
+         std::ranges::any_of(step.order, is_json_value, &columnar::SortKey::value) ||
+         std::ranges::any_of(step.aggregates, aggregate_has_json_keys);
+}
+
+bool has_step_where(const PlanNode& plan, bool (*matches)(const PlanNode&)) {
+  return matches(plan) || std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return has_step_where(*input, matches); });
+}
+
+// The other steps keep their stored text, so that an edit can continue with the state of an earlier planner version.
+PlanPtr with_json_keys_by_value(const PlanPtr& plan) {
+  if (plan->inputs.empty()) return plan;
+  auto node = std::make_shared<PlanNode>(*plan);
+  for (PlanPtr& input : node->inputs) input = with_json_keys_by_value(input);
+  node->compares_json_by_value = has_json_keys(*node);
+  return node;
+}
+
+// A view of an earlier planner version can have one row for 1e40 and another for 10e39, which both match in a join.
+void forget_keys_by_spelling(const Object& view, PlanProperties& properties) {
+  if (view.physical_plan == nullptr) return;
+  if (has_step_where(*view.physical_plan, [](const PlanNode& step) { return step.compares_json_by_value; })) return;
+  const auto is_json = [&](size_t column) { return is_json_type(view.physical_plan->schema->fields[column].type); };
+  std::erase_if(properties.unique_keys, [&](const std::vector<size_t>& key) { return std::ranges::any_of(key, is_json); });
+}
 
 // A reader with a ttl also closes by the columns that are only assumed, when the rows that they could change have expired.
 std::vector<streams::WatermarkColumn> reliable_view_columns(const Object& view, const StateOptions& reader) {
@@ -51,10 +97,10 @@ PlanProperties properties_of_view(const Object& view, const PhysicalContext& con
 }
 
 // Copies `plan` as a tree whose leaves know their properties. `known` caches them by name.
-PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context, bool assumes_watermarks,
+PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context, bool assumes_watermarks, bool joins_json,
                              std::map<std::string, std::shared_ptr<const PlanProperties>>& known) {
   auto node = std::make_shared<PlanNode>(*plan);
-  for (PlanPtr& input : node->inputs) input = with_leaf_properties(input, context, assumes_watermarks, known);
+  for (PlanPtr& input : node->inputs) input = with_leaf_properties(input, context, assumes_watermarks, joins_json, known);
   const ObjectPtr object = node->name.empty() ? nullptr : context.catalog.find(node->name);
   if (object == nullptr) return node;
   std::shared_ptr<const PlanProperties>& cached = known[node->name];
@@ -65,6 +111,7 @@ PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context
       for (const size_t column : object->event_times) properties.watermark_columns.push_back({.column = column});
     } else if (object->kind == ObjectKind::kMaterializedView || is_system_view(context.catalog, node->name)) {
       properties = properties_of_view(*object, context, assumes_watermarks);
+      if (joins_json) forget_keys_by_spelling(*object, properties);
     }
     // An ad hoc query reads a snapshot.
     properties.is_append_only = properties.is_append_only || context.is_ad_hoc;
@@ -94,12 +141,16 @@ Result<PlanPtr> physical_plan(const PlanPtr& logical, const PhysicalContext& con
   std::map<std::string, std::shared_ptr<const PlanProperties>> leaves;
   // A ttl counts from the end of a window, even if that window never closes.
   const bool assumes_watermarks = context.assumes_watermarks() || context.options.ttl_us;
-  WEIR_TRY(PlanPtr plan, apply_ttl(with_leaf_properties(logical, context, assumes_watermarks, leaves), context));
+  const bool compares_by_value = context.catalog.rules().compares_json_by_value;
+  const bool joins_json = compares_by_value && has_step_where(*logical, [](const PlanNode& step) {
+                            return step.kind == PlanNode::Kind::kJoin && has_json_keys(step);
+                          });
+  WEIR_TRY(PlanPtr plan, apply_ttl(with_leaf_properties(logical, context, assumes_watermarks, joins_json, leaves), context));
   leaves.clear();
-  if (assumes_watermarks != context.assumes_watermarks()) plan = with_leaf_properties(plan, context, false, leaves);
+  if (assumes_watermarks != context.assumes_watermarks()) plan = with_leaf_properties(plan, context, false, joins_json, leaves);
   WEIR_TRY(plan, with_methods(plan, context));
   WEIR_TRY(plan, finish_time_methods(plan, context));
-  return with_shared_steps(plan);
+  return with_shared_steps(compares_by_value ? with_json_keys_by_value(plan) : plan);
 }
 
 }  // namespace weir::sql

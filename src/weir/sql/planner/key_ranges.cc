@@ -6,6 +6,7 @@
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/parameter.h"
+#include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/row.h"
 #include "weir/columnar/time/infinity.h"
@@ -46,6 +47,8 @@ KeyRange keys_of_time(int64_t time_us, bool is_date, bool is_zoned) {
 std::optional<KeyRange> keys_equal_to(const columnar::Value& value, KeyColumn column, const columnar::Type& type) {
   using enum columnar::TypeKind;
   if (type.element != value.type.element) return std::nullopt;
+  // The keys of stored rows have the spelling of such a number.
+  if (type.element == kJsonb || (type.kind == kJsonb && columnar::has_wide_json_number(text_of(value)))) return std::nullopt;
   if (is_integer(type.kind) && value.type.kind == kNumeric) {
     const auto& number = std::get<columnar::Numeric>(value.datum);
     const auto unit = static_cast<__int128>(columnar::detail::power_of_ten(static_cast<int>(number.scale)));

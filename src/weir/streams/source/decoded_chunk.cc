@@ -35,6 +35,7 @@ std::string decoding_text(const SourceDefinition& source) {
                   source.time_column.value_or(source.schema->fields.size()), source.skips_tombstones);
   for (const size_t column : source.key) text += fmt::format(" {}", column);
   if (keeps_future_rows(source)) text += " future";
+  if (source.reads_dates_with_offset) text += " offsets";
   text += format_text(source.format.get());
   if (const RecordFormat* const format = source.format.get()) {
     text += fmt::format(" login {} {} {}", format->registry.user, format->registry.password, format->registry.ca_file);

@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/time/infinity.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/source/computed_columns.h"
@@ -75,6 +76,8 @@ size_t SourceRows::add(std::span<const record::Record> records) {
       return static_cast<size_t>(first - records.begin());
     records = {records.begin(), std::ranges::find_if(records, is_early)};
   }
+  const columnar::ZoneContext context{.zone = {}, .reads_dates_with_offset = definition_.reads_dates_with_offset};
+  const columnar::TimeZoneScope scope(context);
   const size_t count = decoder_->decode(records, builder_);
   WEIR_ASSERT(count > 0 || records.empty(), records.size());
   counts_.tombstones = builder_.tombstones();

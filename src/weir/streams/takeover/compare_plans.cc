@@ -98,7 +98,7 @@ std::string expiry_identity(const PlanNode& step, const Expressions& input) {
 
 // The stored text of a step over symbols, without its method, its ttl, and the keys and aggregates of a group.
 std::string step_identity(PlanNode step, const InputColumns& inputs) {
-  std::string text = fmt::format("{:d} {:d}", step.keeps_right, step.ttl_us != 0);
+  std::string text = fmt::format("{:d} {:d} {:d}", step.keeps_right, step.ttl_us != 0, step.compares_json_by_value);
   Expressions all;
   for (const Expressions& input : inputs) all.insert(all.end(), input.begin(), input.end());
   if (step.kind == StepKind::kGroup) return text + value_text(value_over(step.ttl_time, all));
@@ -174,6 +174,7 @@ class PlanComparison {
 
   Result<ComparedRows> compare_step(const StepPair& steps, const OldAndNew<ColumnUses>& uses) {
     StepTakeover step{.lines = {line_.old++, line_.next++}};
+    step.compares_json_by_value = steps.next->compares_json_by_value;
     if (steps.old->kind != steps.next->kind || steps.old->inputs.size() != steps.next->inputs.size() ||
         steps.next->kind == StepKind::kMap)
       return cannot_continue("the steps of its plan differ");

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "weir/streams/json_key_scope.h"
 #include "weir/streams/ops/aggregate/group.h"
 #include "weir/streams/takeover/passes.h"
 
@@ -113,6 +114,7 @@ class GroupConverter : public std::enable_shared_from_this<GroupConverter> {
     Output keys;
     conversion_.keys->apply(dynamic_cast<Group&>(*operators_.old).read_keys({&key, 1}, {&row, 1}), keys);
     if (keys.batches.empty()) return std::nullopt;
+    const JsonKeyScope scope(step_.compares_json_by_value);
     return dynamic_cast<Group&>(*operators_.next).write_keys(keys.batches.front(), state);
   }
 

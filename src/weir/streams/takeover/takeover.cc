@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/streams/json_key_scope.h"
 #include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/rank/rank_row.h"
 #include "weir/streams/ops/time/event_time.h"
@@ -55,7 +56,7 @@ TableConversion project_stored_rows(const RowMapping& mapping) {
   };
 }
 
-TableConversion project_top_n_rows(const RowMapping& mapping, RankingOperator& top) {
+TableConversion project_top_n_rows(const RowMapping& mapping, RankingOperator& top, bool compares_json_by_value) {
   const auto recode = [&mapping, from = RankRowCodec(mapping.from), to = RankRowCodec(mapping.to)](std::string_view row) {
     columnar::BatchBuilder one(mapping.from);
     from.read(row, one);
@@ -64,7 +65,8 @@ TableConversion project_top_n_rows(const RowMapping& mapping, RankingOperator& t
     to.append(bytes, mapping.project(one.finish()), 0);
     return bytes;
   };
-  return [&top, recode](std::string_view key, std::string_view row, Table&) {
+  return [&top, recode, compares_json_by_value](std::string_view key, std::string_view row, Table&) {
+    const JsonKeyScope scope(compares_json_by_value);
     top.put_recoded(key, row, recode);
     return Result<void>();
   };
@@ -80,7 +82,7 @@ void add_step_passes(const StepTakeover& step, OldAndNew<Graph*> graphs, Planted
     passes.add(*tables.old.front(), *tables.next.front(), project_stored_rows(*step.upsert));
   if (step.top_n && !step.top_n->is_identity()) {
     passes.add(*tables.old.front(), *tables.next.front(),
-               project_top_n_rows(*step.top_n, dynamic_cast<RankingOperator&>(*operators.next)));
+               project_top_n_rows(*step.top_n, dynamic_cast<RankingOperator&>(*operators.next), step.compares_json_by_value));
   }
   TableConversions conversions;
   if (!step.watermark_table.empty() && planted != PlantedBug::kReopenedWindow)

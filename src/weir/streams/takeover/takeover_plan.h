@@ -62,6 +62,7 @@ struct StepTakeover {
   std::optional<RowConversion> schedule = {};
   std::optional<RowMapping> upsert = {};
   std::optional<RowMapping> top_n = {};
+  bool compares_json_by_value = false;  // of both steps
 };
 
 // Writes the new form of one row of a table to `into`.

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "weir/base/memory_charge.h"
+#include "weir/streams/json_key_scope.h"
 #include "weir/streams/operator.h"
 
 namespace weir::streams {
@@ -83,6 +84,7 @@ void TopRowsCursor::apply(const EntryChunk& entries) {
   std::ranges::sort(columns);
   columns.erase(std::ranges::unique(columns).begin(), columns.end());
   const Batch batch = decode(entries, columns);
+  const JsonKeyScope scope(true);
   std::string bytes;
   for (uint32_t i = 0, decoded = 0; i < entries.keys.size(); ++i) {
     const std::string_view key = entries.keys[i];

@@ -1,4 +1,4 @@
-// Binds the calls of user-defined functions, which are inlined, and of random().
+// Binds the calls of user-defined functions, which are inlined, and of random() and gen_random_uuid().
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -80,7 +80,9 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
   if (!name.schema().empty() &&
       (!scope->catalog().rules().has_schemas || (function == nullptr && !scope->catalog().has_schema(name.schema()))))
     return text_.error_at(name.at, SqlState::kInvalidSchemaName, fmt::format("schema \"{}\" does not exist", name.schema()));
-  if (function == nullptr && (name.text != "random" || !arguments.empty())) return nullptr;
+  const bool is_uuid = function == nullptr && name.text == "gen_random_uuid" && scope->catalog().rules().has_tool_queries;
+  if (function == nullptr && ((name.text != "random" && !is_uuid) || !arguments.empty())) return nullptr;
+  if (is_uuid && clause_ == "DEFAULT") return columnar::make_random_uuid(0);
 
   const auto reject = [&](const std::string& summary, std::string_view hint = {}) {
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, summary, hint);
@@ -89,9 +91,10 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
   const bool is_inserted = context_ == nullptr && clause_ == "VALUES";
   if (is_volatile) {
     const std::string subject =
-        function == nullptr ? "random()" : fmt::format("function {}, which calls random(),", (*callee)->name);
-    if (scope->use() != FunctionScope::Use::kAdHoc)
-      return reject(subject + " can only be used in ad hoc queries", "sample by a column, as in WHERE user_id % 100 = 0");
+        function == nullptr ? name.text + "()" : fmt::format("function {}, which calls random(),", (*callee)->name);
+    const std::string_view hint =
+        is_uuid ? "derive a UUID from a unique text: md5(text)::uuid" : "sample by a column, as in WHERE user_id % 100 = 0";
+    if (scope->use() != FunctionScope::Use::kAdHoc) return reject(subject + " can only be used in ad hoc queries", hint);
     if (context_ == nullptr && !is_inserted && clause_ != kFunctionBodyClause)
       return reject(fmt::format("{} is not supported in {}", subject, clause_));
   }

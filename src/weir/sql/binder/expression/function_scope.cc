@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/overloads.h"
 #include "weir/columnar/expression/volatile.h"
 #include "weir/columnar/hinted_error.h"
@@ -53,8 +54,8 @@ const FunctionCalls& FunctionScope::share_calls() {
 
 bool FunctionScope::may_call_random(const Expr& expr) const {
   const auto is_volatile = [](const ObjectPtr& one) { return one->function != nullptr && one->function->calls_random; };
-  if (expr.kind == Expr::Kind::kCall &&
-      (expr.words[0].text == "random" || std::ranges::any_of(overloads_of(catalog_, expr.words[0].text), is_volatile)))
+  if (expr.kind == Expr::Kind::kCall && (expr.words[0].text == "random" || expr.words[0].text == "gen_random_uuid" ||
+                                         std::ranges::any_of(overloads_of(catalog_, expr.words[0].text), is_volatile)))
     return true;
   return std::ranges::any_of(expr.operands, [this](const ExprPtr& operand) { return may_call_random(*operand); });
 }
@@ -98,7 +99,9 @@ Result<ExpressionPtr> FunctionScope::bind_random(const SourceText& text, const E
     return text.error_at(call.at, SqlState::kStatementTooComplex,
                          fmt::format("a statement can have at most {} calls of random()", kRandomCallsMax));
   }
-  known = columnar::make_random(++random_calls_, static_cast<uint64_t>(text.now()));
+  columnar::GenericPlanning::reject();
+  known = call.words[0].text == "random" ? columnar::make_random(++random_calls_, static_cast<uint64_t>(text.now()))
+                                         : columnar::make_random_uuid(++random_calls_);
   return known;
 }
 

@@ -96,6 +96,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateCon
   }
   object->name = statement.name.text;
   object->text = text.at(context.at);
+  options.trims_captured_chars = context.catalog.rules().trims_captured_chars;
   object->source_connector = std::make_shared<const streams::ConnectorOptions>(std::move(options));
   WEIR_TRY(object->resolution, resolved(context, {.kind = ResolveRequest::Kind::kConnector,
                                                   .object = object->name,

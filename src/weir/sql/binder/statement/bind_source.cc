@@ -169,6 +169,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   if (exists) return Prepared{"CREATE SOURCE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
   SourceDefinition source;
   source.name = statement.name.text;
+  source.reads_dates_with_offset = context.catalog.rules().reads_dates_with_offset;
   WEIR_CHECK(set_options(text, statement, source));
   CreateSourceStatement complete;
   complete.name = statement.name;

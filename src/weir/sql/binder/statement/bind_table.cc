@@ -158,6 +158,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
     source.schema = fields;
   }
   source.is_table = true;
+  source.reads_dates_with_offset = context.catalog.rules().reads_dates_with_offset;
   auto object = std::make_shared<Object>();
   object->hidden = constraints->has_row_id ? 1 : 0;
   object->kind = ObjectKind::kTable;
