@@ -84,6 +84,22 @@ class SchemaTest(PostgresTest):
         self.load("CREATE SINK s FROM stock WITH (topic = 'feed')", "--schema", "team", "--live")
         assert_refused("loaded with --live", "CREATE OR REPLACE SINK s FROM stock WITH (topic = 'feed')", "--schema", "team")
 
+        self.load("CREATE TABLE t (id int PRIMARY KEY)", "--schema", "team", "--live", "--unit", "tables")
+        assert_refused("loaded with --live", "INSERT INTO t VALUES (666)", "--schema", "team")
+        node.query("CREATE TABLE shop.by_hand (id int PRIMARY KEY); CREATE SINK shop.out FROM shop.by_hand")
+        for statement in ("TRUNCATE by_hand", "ALTER SINK out PAUSE"):
+            assert_refused("not part of a copy", statement, "--schema", "shop")
+        node.query("DROP TABLE team.t")
+        self.load("", "--schema", "team", "--live")
+        with self.assertRaisesRegex(Failure, "loaded with --live"):
+            node.command("sql", "load", "--schema", "team", "-e", "ALTER SINK s REVERT")
+
+        views = "CREATE VIEW w AS SELECT id * {} AS n FROM stock;"
+        self.load(views.format(1) + "CREATE MATERIALIZED VIEW v AS SELECT * FROM w", "--schema", "draft")
+        self.assertIn("part of a copy", node.psql("ALTER MATERIALIZED VIEW draft.v SET SCHEMA public").stderr)
+        with self.assertRaisesRegex(Failure, "an object of another schema"):
+            self.load(views.format(1000), "--schema", "draft")
+
         for _ in range(2):
             self.load(table, "--schema", "dev")
             node.query("INSERT INTO dev.stock VALUES (666)", "DROP SCHEMA dev CASCADE")

@@ -10,6 +10,7 @@
 #include "weir/engine/backtest/start_forecast.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/dashboard/dashboard_reader.h"
+#include "weir/engine/ddl/copy_guard.h"
 #include "weir/engine/ddl/ddl_executor.h"
 #include "weir/engine/ddl/table_rebuild.h"
 #include "weir/engine/ddl/table_rewrite.h"
@@ -148,6 +149,8 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   WEIR_CO_TRY(const PreparedQueries queries, co_await state_->queries.prepare_queries(sql, &caller, std::move(options.request)));
   if (queries.request->stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (queries.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &queries));
+  if (const auto& load = queries.request->session.load)
+    WEIR_CO_CHECK(check_load_statements(state_->store.objects(), queries.statements, *load));
   if (!queries.statements.empty() && !options.if_version.empty())
     co_return fail(SqlState::kInvalidParameterValue, "if_version requires a text that ends with CREATE OR REPLACE");
   if (!queries.statements.empty() && options.dry_run)

@@ -138,6 +138,13 @@ Warnings rename_warnings(const Objects& before, const Objects& next, const sql::
     append_warning(warnings, fmt::format("\"{}\" is defined in \"{}\"; change its name there too, or the next load drops it",
                                          old->name, old->unit));
   }
+  const auto is_copy = [](const ObjectEntry* entry) { return entry != nullptr && entry->load && !entry->load->is_live; };
+  if (is_copy(old) && now != nullptr && !is_copy(now)) {
+    for (const std::string& input : next.catalog.find(now->name)->reads) {
+      if (is_copy(next.entry(input)))
+        append_warning(warnings, fmt::format("\"{}\" still reads \"{}\", which is part of a copy", now->name, input));
+    }
+  }
   const std::string& topic = before.catalog.find(old->name)->topic;
   const std::string_view of_topic = before.catalog.schema_of(topic);
   if (has_acls && !topic.empty() && before.catalog.schema_of(rename.from) != before.catalog.schema_of(rename.to) &&

@@ -4,29 +4,11 @@
 #include <optional>
 #include <utility>
 
-#include <fmt/core.h>
-
-#include "weir/engine/ddl/copy_guard.h"
 #include "weir/engine/planning.h"
-#include "weir/engine/query_error.h"
 #include "weir/sql/statement_effects.h"
 
 namespace weir::engine {
 namespace {
-
-// --unit can name the unit of a schema.
-Result<void> check_load_mode(const ChangeText& text) {
-  for (const ObjectEntry& entry : text.rest.removed) {
-    if (entry.load == text.load) continue;
-    const std::string flags =
-        entry.load ? fmt::format("with --schema {} and {} --live", entry.load->schema, entry.load->is_live ? "with" : "without")
-                   : "without --schema";
-    return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
-                            fmt::format("unit \"{}\" was loaded {}", text.unit.name, flags),
-                            "Load it in the same way, or drop its objects first."));
-  }
-  return {};
-}
 
 // The role that owns an object which the text replaces. Empty if there is none.
 std::string role_of_replaced_objects(const Objects& objects, const ChangeText& text, const std::vector<std::string>& defined,
@@ -46,7 +28,6 @@ Task<Result<ChangeText>> read_text_as(EngineContext* context, const ObjectStore*
   sql::NameRules rules = sql::name_rules_of(options->uses_session_names ? &options->request->session : nullptr, known.user());
   rules.is_unit = !options->unit.empty();
   text.load = rules.load;
-  if (text.load) WEIR_CO_CHECK(check_schema_mode(store->objects(), *text.load));
   const std::string schema = rules.load ? rules.load->schema : "";
   text.unit =
       choose_unit(store->objects().file.objects, {text.author.name, options->unit, options->origin, text.original, schema});
@@ -56,7 +37,6 @@ Task<Result<ChangeText>> read_text_as(EngineContext* context, const ObjectStore*
     add_names_in_schema(schema, text.creates);
   }
   text.rest = without_unit(store->objects(), text.unit.name, text.author.name, text.creates);
-  WEIR_CO_CHECK(check_load_mode(text));
   for (const ObjectEntry& entry : text.rest.removed) known.remove(entry.name);
   Result<sql::ResolvedText> resolved = fail(ErrorCode::kCancelled);
   const auto resolve = [&] { resolved = sql::resolve_names(text.original, known, rules, true); };

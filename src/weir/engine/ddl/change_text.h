@@ -24,7 +24,7 @@ struct ChangeText {
 
 // The caller holds the DDL lock. Without a role in the session, the role that owns the replaced objects remains their owner.
 //
-// Errors: 55000 if the schema or the unit was loaded in another mode; those of Privileges::author_of() and sql::resolve_names().
+// Errors: those of Privileges::author_of() and sql::resolve_names().
 Task<Result<ChangeText>> read_change_text(EngineContext* context, const ObjectStore* store, Privileges* privileges,
                                           std::string sql, const ExecuteOptions* options, const auth::Caller* caller);
 

@@ -5,8 +5,10 @@
 #include <string>
 
 #include <fmt/format.h>
+#include <utility>
 
 #include "weir/engine/catalog/default_topics.h"
+#include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/query_error.h"
@@ -37,11 +39,9 @@ TopicSet newly_written_topics(const Objects& before, const Objects& next, const 
   return topics;
 }
 
-}  // namespace
-
-Result<void> check_schema_mode(const Objects& before, const sql::SchemaLoad& load) {
+Result<void> check_schema_mode(const Objects& objects, const sql::SchemaLoad& load) {
   const sql::SchemaLoad other{load.schema, !load.is_live};
-  if (std::ranges::find(before.file.objects, other, &ObjectEntry::load) == before.file.objects.end()) return {};
+  if (std::ranges::find(objects.file.objects, other, &ObjectEntry::load) == objects.file.objects.end()) return {};
   return fail(query_error(
       SqlState::kObjectNotInPrerequisiteState,
       fmt::format("schema \"{}\" has objects that were loaded {} --live", load.schema, load.is_live ? "without" : "with"),
@@ -49,19 +49,63 @@ Result<void> check_schema_mode(const Objects& before, const sql::SchemaLoad& loa
                    : "Add --live to change them, or load the copy into another schema."));
 }
 
-Result<void> check_changed_objects(const Objects& before, const Objects& next, const sql::SchemaLoad& load) {
+bool is_outside_copy(const ObjectEntry* entry, const sql::SchemaLoad& load) {
+  return entry != nullptr && entry->load != load && entry->kind != sql::ObjectKind::kSchema;
+}
+
+// The caller may not be allowed to know an object of another schema.
+std::unexpected<Error> outside_copy_error(const std::string& name, const sql::SchemaLoad& load) {
+  const bool is_inside = name.starts_with(sql::schema_prefix(load.schema));
+  return fail(query_error(SqlState::kInsufficientPrivilege,
+                          fmt::format("an isolated load into schema \"{}\" cannot change {}", load.schema,
+                                      is_inside ? fmt::format("\"{}\", which is not part of a copy", name)
+                                                : "an object of another schema that reads the copy"),
+                          "Change that object separately, or load the copy into another schema."));
+}
+
+}  // namespace
+
+Result<void> check_load_statements(const Objects& objects, const std::vector<sql::Prepared>& statements,
+                                   const sql::SchemaLoad& load) {
+  for (const RequiredPrivilege& required : required_privileges(statements, objects.catalog)) {
+    if (required.permission == auth::Permission::kRead || required.permission == auth::Permission::kDescribe) continue;
+    WEIR_CHECK(check_schema_mode(objects, load));
+    if (load.is_live) break;
+    if (required.permission != auth::Permission::kCreate && is_outside_copy(objects.entry(required.name), load))
+      return outside_copy_error(required.name, load);
+  }
+  return {};
+}
+
+Result<void> check_unit_mode(const std::vector<ObjectEntry>& removed, const std::optional<sql::SchemaLoad>& load) {
+  for (const ObjectEntry& entry : removed) {
+    if (entry.load == load) continue;
+    const std::string flags =
+        entry.load ? fmt::format("with --schema {} and {} --live", entry.load->schema, entry.load->is_live ? "with" : "without")
+                   : "without --schema";
+    return fail(query_error(SqlState::kObjectNotInPrerequisiteState, fmt::format("unit \"{}\" was loaded {}", entry.unit, flags),
+                            "Load it in the same way, or drop its objects first."));
+  }
+  return {};
+}
+
+Result<void> check_changed_objects(const Objects& before, const Objects& next, const std::vector<ObjectChange>& changes,
+                                   const sql::SchemaLoad& load) {
+  WEIR_CHECK(check_schema_mode(next, load));
   if (load.is_live) return {};
-  for (const ObjectEntry& entry : before.file.objects) {
-    if (entry.load == load || entry.kind == sql::ObjectKind::kSchema) continue;
-    const ObjectEntry* const now = next.entry(entry.name);
-    if (now != nullptr && now->sql == entry.sql) continue;
-    // The caller may not be allowed to know an object of another schema.
-    const bool is_inside = entry.name.starts_with(sql::schema_prefix(load.schema));
-    return fail(
-        query_error(SqlState::kInsufficientPrivilege,
-                    fmt::format("an isolated load into schema \"{}\" cannot change {}, which is not part of a copy", load.schema,
-                                is_inside ? fmt::format("\"{}\"", entry.name) : "an object of another schema"),
-                    "Change it separately, or load the copy into another schema."));
+  for (const auto& [one, other] : {std::pair(&before, &next), std::pair(&next, &before)}) {
+    for (const ObjectEntry& entry : one->file.objects) {
+      const ObjectEntry* const same = other->entry(entry.name);
+      if (is_outside_copy(&entry, load) && (same == nullptr || same->sql != entry.sql))
+        return outside_copy_error(entry.name, load);
+    }
+  }
+  // The views that people make by hand in the schema of a copy may follow it.
+  for (const ObjectChange& change : changes) {
+    const bool may_follow =
+        change.name.starts_with(sql::schema_prefix(load.schema)) || change.action == ObjectChange::Action::kKept;
+    if (is_outside_copy(before.entry(change.name), load) && (!may_follow || change.effect != ObjectChange::Effect::kNone))
+      return outside_copy_error(change.name, load);
   }
   return {};
 }

@@ -4,17 +4,23 @@
 // Errors: 55000; 42501 for a change of an object that is not a copy. Also propagates errors from read_topic_extent().
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "weir/engine/catalog/objects.h"
 #include "weir/engine/context.h"
+#include "weir/engine/object_change.h"
 
 namespace weir::engine {
 
-// A schema has either copies or the objects of live loads.
-Result<void> check_schema_mode(const Objects& before, const sql::SchemaLoad& load);
-// An isolated load may replace, rename and drop only its schema's copies.
-Result<void> check_changed_objects(const Objects& before, const Objects& next, const sql::SchemaLoad& load);
+// A schema has either copies or the objects of live loads, and the statements of an isolated load may change only its copies.
+Result<void> check_load_statements(const Objects& objects, const std::vector<sql::Prepared>& statements,
+                                   const sql::SchemaLoad& load);
+// --unit can name the unit of a schema. `removed` are the objects of the unit.
+Result<void> check_unit_mode(const std::vector<ObjectEntry>& removed, const std::optional<sql::SchemaLoad>& load);
+// Like check_load_statements(), for the objects that are restored, and for those that change because they read others.
+Result<void> check_changed_objects(const Objects& before, const Objects& next, const std::vector<ObjectChange>& changes,
+                                   const sql::SchemaLoad& load);
 // A copy may write only to new topics and to those of earlier copies. A live object must not get the records of a copy.
 Task<Result<void>> check_written_topics(EngineContext* context, const Objects* before, const Objects* next,
                                         const sql::SchemaLoad* load);

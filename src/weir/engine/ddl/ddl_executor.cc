@@ -236,6 +236,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   RemainingObjects& rest = input->rest;
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
   WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get(), &topic));
+  if (input->load) WEIR_CO_CHECK(check_load_statements(store_.objects(), text.prepared, *input->load));
+  WEIR_CO_CHECK(check_unit_mode(rest.removed, input->load));
   WEIR_CO_CHECK(check_replaced_version(options.if_version, text.prepared, store_.objects()));
   WEIR_CO_CHECK(topic.follow(text.prepared));
   options.dry_run = options.dry_run || topic.awaits_copy();
@@ -285,7 +287,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
     co_return fail(may_know ? plan.error() : redacted_plan_error(plan.error()));
   }
   if (input->load) {
-    WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, *input->load));
+    WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, plan->changes, *input->load));
     WEIR_CO_CHECK(co_await check_written_topics(&context_, &store_.objects(), &plan->next, &*input->load));
   }
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects(), context_.options.sender.console_url));
@@ -360,7 +362,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
     co_return fail(plan.error().sql_state(), "cannot rename, because an object could not continue from its state");
   if (!plan) co_return fail(plan.error());
   if (const auto& load = options->request->session.load)
-    WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, *load));
+    WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, {}, *load));
   for (size_t i = 0; i < text->prepared.size(); ++i) {
     text->results[i].warnings = rename_warnings(store_.objects(), plan->next, std::get<sql::RenameObject>(text->prepared[i].what),
                                                 context_.options.authorizer != nullptr);
