@@ -1,5 +1,6 @@
 #include "weir/columnar/json/json_value.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <limits>
@@ -12,8 +13,10 @@
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/infinity.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar::detail {
 
@@ -103,7 +106,7 @@ bool add_decimal(ColumnBuilder& into, std::string_view token, bool is_quoted = f
       if (!rounded) return false;
       value = *rounded;
     }
-    const auto most = static_cast<__int128>(power_of_ten(type.precision));
+    const auto most = static_cast<__int128>(power_of_ten(std::min<int>(type.precision, kNumericDigitsMax)));
     if (value->units() >= most || value->units() <= -most) return false;
   }
   into.add(*value);
@@ -183,6 +186,18 @@ bool is_ambiguous_date(std::string_view text) {
   return numbers[0] <= kMonths && numbers[1] <= kMonths && (numbers[0] != numbers[1] || digits <= 2);
 }
 
+// Adds a date with an offset but no time, such as "2000-01-01Z". Only a timestamptz uses the offset.
+bool add_date_with_offset(ColumnBuilder& into, std::string_view text) {
+  if (!TimeZoneScope::current().reads_dates_with_offset) return false;
+  const std::optional<WrittenTime> time = parse_written_time(text, false);
+  if (!time) return false;
+  if (into.type().kind == TypeKind::kDate)
+    into.add(static_cast<int32_t>(floor_days(time->local)));
+  else
+    into.add(into.type().kind == TypeKind::kTimestamp ? time->local : time->moment({}));
+  return true;
+}
+
 }  // namespace
 
 bool add_json_string(ColumnBuilder& into, std::string_view characters, EpochUnit unit) {
@@ -190,15 +205,16 @@ bool add_json_string(ColumnBuilder& into, std::string_view characters, EpochUnit
     case TypeKind::kText: into.add_text(characters); return true;
     case TypeKind::kDate:
       return !is_ambiguous_date(characters) &&
-             (add_parsed(into, parse_date(characters)) || add_parsed(into, parse_infinite_time<int32_t>(characters)));
+             (add_parsed(into, parse_date(characters)) || add_parsed(into, parse_infinite_time<int32_t>(characters)) ||
+              add_date_with_offset(into, characters));
     case TypeKind::kTimestamp:
       return !is_ambiguous_date(characters) &&
              (add_parsed(into, parse_timestamp(characters)) || add_epoch(into, characters, unit) ||
-              add_parsed(into, parse_infinite_time<int64_t>(characters)));
+              add_parsed(into, parse_infinite_time<int64_t>(characters)) || add_date_with_offset(into, characters));
     case TypeKind::kTimestamptz:
       return !is_ambiguous_date(characters) &&
              (add_parsed(into, parse_timestamptz(characters)) || add_epoch(into, characters, unit) ||
-              add_parsed(into, parse_infinite_time<int64_t>(characters)));
+              add_parsed(into, parse_infinite_time<int64_t>(characters)) || add_date_with_offset(into, characters));
     case TypeKind::kInterval: return add_parsed(into, parse_interval(characters));
     case TypeKind::kBoolean: return add_json_token(into, ascii_lower(characters), unit);
     case TypeKind::kSmallint: return add_integer<int16_t>(into, trim(characters), true);
