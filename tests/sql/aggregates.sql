@@ -92,3 +92,10 @@ SELECT event, array_agg(id ORDER BY quantity DESC NULLS LAST, id) FROM events GR
 --> cart|{3,5,11}
 --> purchase|{8,6}
 --> view|{12,1,2,4,7,9,10}
+-- An array of fractions.
+SELECT kind, percentile_cont(ARRAY[0.25, NULL, 1]) WITHIN GROUP (ORDER BY stock), percentile_disc('{0,0.6}'::float8[]) WITHIN GROUP (ORDER BY product DESC)
+FROM products GROUP BY kind ORDER BY 1;
+--> kitchen|{41.25,NULL,120}|{pan,mug}
+--> living|{0.75,NULL,3}|{rug,lamp}
+--> office|{900,NULL,900}|{pen,pen}
+--> NULL|NULL|{desk,desk}

@@ -132,3 +132,16 @@ SELECT var_pop(CASE WHEN n = 1 THEN 2e-162::float8 ELSE 0 END) FROM generate_ser
 --> 0
 SELECT stddev(0.7::float8) < 1e-7 FROM generate_series(1, 5);
 --> t
+-- BETWEEN SYMMETRIC, and ORDER BY with an operator.
+SELECT id, id BETWEEN SYMMETRIC 3 AND 2, id NOT BETWEEN SYMMETRIC 3 AND 2, id BETWEEN SYMMETRIC 3 AND NULL FROM shoppers ORDER BY id USING >;
+--> 5|f|t|NULL
+--> 4|f|t|NULL
+--> 3|t|f|NULL
+--> 2|t|f|NULL
+--> 1|f|t|NULL
+SELECT name FROM shoppers ORDER BY city USING > NULLS LAST, name USING <;
+--> Ben
+--> Ada
+--> Cem
+--> Dora
+--> Eli

@@ -123,6 +123,7 @@ INPUT = Domain(
     "text",
     (
         "294247-01-09 23:59-15",
+        *listed("J0;J9999999999;4714.328 BC;9999999.366;Sat Dec 31 23:59 MSK 9999"),
         *(value for domain in SCALARS for value in domain.values),
         *(f"{number} {unit}" for number in (*INT8[-3:], "2147483647.9") for unit in UNITS[:13]),
         *(

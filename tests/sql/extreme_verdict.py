@@ -13,7 +13,7 @@ LIMITS = ("53", "54", "57")  # the SQLSTATE classes of exceeded limits, which di
 # These depend on the server, the session or the time, or have the type json, which is jsonb in Weir.
 NOT_COMPARED = re.compile(
     r"(has_|pg_(?!size_pretty)|to_reg|inet_|current_|json_|txid_).*|.*(_description|to_json)|(clock|statement|transaction)_timestamp"
-    r"|now|random|version|format_type|getdatabaseencoding|row_security_active|set_config"
+    r"|now|random|gen_random_uuid|version|format_type|getdatabaseencoding|row_security_active|set_config"
 )
 
 
@@ -103,7 +103,7 @@ EXTREME_DIFFERENCES = [
     Difference("an unknown unit or time zone in a constant", r"infinity|NULL", rejected("22023", "not recognized")),
     Difference("the flag `g` in `regexp_match`", r"regexp_.*'g'::text\)", only_postgres_fails("22023")),
     Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e-?\d+|\d{19})'::float8", differ_by_one),
-    Difference("NULL in a JSON path", r"::jsonb \?[&|] .*NULL", both_succeed),
+    Difference("NULL in a JSON path", r"(::jsonb \?[&|] |jsonb_exists_).*NULL", both_succeed),
     Difference("a date after the latest timestamp", r" [<=>]+ | RANGE ", rejected("22008", "date out of range for timestamp")),
     Difference("a malformed date or interval", r"'[%.\\][^']*'::text AS interval", rejected("22007")),
     Difference("May differ in the last digits", STATISTICS, are_close),

@@ -170,3 +170,28 @@ SELECT s.city, count(*) FILTER (WHERE e.event = 'view') AS views FROM shoppers s
 SELECT p.kind, sum(e.quantity) FROM products p JOIN events e USING (product) GROUP BY p.kind HAVING sum(e.quantity) > 1 ORDER BY 1;
 --> kitchen|7
 --> living|4
+-- A column of USING has the common type of its two sides.
+SELECT id, pg_typeof(id)::text, pg_typeof(s.id)::text, id * 2147483647 FROM shoppers s LEFT JOIN (VALUES (2::bigint)) AS b (id) USING (id) WHERE id < 3 ORDER BY 1;
+--> 1|bigint|integer|2147483647
+--> 2|bigint|integer|4294967294
+SELECT * FROM (VALUES (1), (2)) AS a (n) JOIN (VALUES (2.00)) AS b (n) USING (n);
+--> 2.00
+SELECT * FROM (VALUES (DATE '2026-03-01')) AS a (at) NATURAL LEFT JOIN (VALUES (TIMESTAMP '2026-03-02')) AS b (at) LEFT JOIN (VALUES (DATE '2026-03-03')) AS c (at) USING (at);
+--> 2026-03-01 00:00:00
+SELECT *, count(*) FROM (VALUES (DATE '2026-03-01')) AS a (at) LEFT JOIN (VALUES (TIMESTAMP '2026-03-02')) AS b (at) USING (at) GROUP BY 1;
+--> 2026-03-01 00:00:00|1
+SELECT *, at, count(*) FROM (VALUES (DATE '2026-03-01')) AS a (at) LEFT JOIN (VALUES (TIMESTAMP '2026-03-02')) AS b (at) USING (at) GROUP BY a.at;
+--> 2026-03-01 00:00:00|2026-03-01 00:00:00|1
+-- Any join with a function that reads no other relation.
+SELECT id, n FROM shoppers LEFT JOIN generate_series(2, 3) AS n ON n > id WHERE id < 4 ORDER BY 1, 2;
+--> 1|2
+--> 1|3
+--> 2|3
+--> 3|NULL
+SELECT id, name FROM shoppers FULL JOIN unnest(ARRAY[5, 6]) AS u (id) USING (id) WHERE id > 3 ORDER BY 1;
+--> 4|Dora
+--> 5|Eli
+--> 6|NULL
+SELECT n, name FROM shoppers RIGHT JOIN generate_series(5, 6) AS n ON n = id ORDER BY 1;
+--> 5|Eli
+--> 6|NULL

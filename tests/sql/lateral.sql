@@ -123,3 +123,27 @@ SELECT s.name, e.event FROM shoppers s, generate_series(s.id, 2) AS n JOIN event
 --> Ada|cart
 --> Ada|view
 --> Ben|cart
+-- VALUES with outer columns and subqueries.
+SELECT id, field, content FROM shoppers s, LATERAL (VALUES ('name', s.name), ('city', city)) AS v (field, content) WHERE id IN (1, 4) ORDER BY 1, 2;
+--> 1|city|Berlin
+--> 1|name|Ada
+--> 4|city|NULL
+--> 4|name|Dora
+SELECT id, x FROM shoppers LEFT JOIN LATERAL (VALUES (ARRAY[id]), (ARRAY[id, 0])) AS v (x) ON cardinality(x) > id WHERE id < 3 ORDER BY 1;
+--> 1|{1,0}
+--> 2|NULL
+SELECT product, (SELECT max(x) FROM (VALUES (price), (stock)) AS v (x)), 15 IN (VALUES (stock), (1)), ARRAY(VALUES (stock), (-1)) FROM products ORDER BY 1;
+--> desk|249.99|NULL|{NULL,-1}
+--> lamp|49.00|f|{0,-1}
+--> mug|120|f|{120,-1}
+--> pan|29.90|t|{15,-1}
+--> pen|900|f|{900,-1}
+--> rug|120.00|f|{3,-1}
+SELECT * FROM (VALUES ((SELECT count(*) FROM shoppers), 'a'), (0, (SELECT min(name) FROM shoppers))) AS v ORDER BY 1;
+--> 0|Ada
+--> 5|a
+SELECT id, x FROM shoppers s, LATERAL (VALUES ((SELECT count(*) FROM events e WHERE e.shopper = s.id)), (-id)) AS v (x) WHERE id < 3 ORDER BY 1, 2;
+--> 1|-1
+--> 1|4
+--> 2|-2
+--> 2|3

@@ -18,9 +18,9 @@ SELECT jsonb_agg(city) FROM shoppers;
 --> ["Berlin", "Berlin", "Paris", null, null]
 SELECT 'aa' ~ '(a)\1';
 --> error: invalid regular expression: invalid escape \ sequence
-SELECT gen_random_uuid();
---> error: nondeterministic function gen_random_uuid is not supported
 SELECT convert_from('abc', 'LATIN1');
 --> error: encoding "LATIN1" is not supported; use UTF8
 SELECT pg_typeof(1::float(10)), TIME '12:00:00.75'::time(0);
 --> double precision|12:00:00.75
+SELECT (SELECT max((SELECT e.id FROM events e WHERE e.id = s.id))) FROM shoppers s;
+--> error: an aggregate of the outer query's columns is not supported in a subquery

@@ -29,3 +29,30 @@ SELECT substring('abc', 1, -1);
 --> error: negative substring length not allowed
 SELECT 'äbc' ~ '^[\w-]+$', 'ä' ~ '[[:alpha:]]', 'Ä' ~ '[[:upper:]]', 'ä-' ~ '\W', ']' ~ '[]]', 'a]' ~ '[^]]', '[' ~ '[[]', 'x' ~ '[[:alpha:][:digit:]]', 'É' ~* 'é';
 --> t|t|t|t|t|t|t|t|t
+-- The optional arguments of the functions for regular expressions.
+SELECT n, regexp_replace('Zoë sold 12 of 345', '[0-9]+|z', '<\&>', 1, n, 'i'), regexp_replace('Zoë sold 12 of 345', '[0-9]', '#', 11, n)
+FROM generate_series(0, 4) AS n ORDER BY n;
+--> 0|<Z>oë sold <12> of <345>|Zoë sold 1# of ###
+--> 1|<Z>oë sold 12 of 345|Zoë sold 1# of 345
+--> 2|Zoë sold <12> of 345|Zoë sold 12 of #45
+--> 3|Zoë sold 12 of <345>|Zoë sold 12 of 3#5
+--> 4|Zoë sold 12 of 345|Zoë sold 12 of 34#
+SELECT regexp_replace('añob', '.', '-', 3), regexp_replace('añob', '', '-', 5), regexp_replace('añob', '', '-', 6), regexp_replace('aaa', 'a', '-', 1, 2, 'g');
+--> añ-b|añob-|añob|a-a
+SELECT part, regexp_substr('k=ü; K=22', '(k)=([0-9]+)?(ü)?', 1, 2, 'i', part), regexp_instr('k=ü; K=22', '(k)=([0-9]+)?(ü)?', 1, 2, 0, 'i', part),
+  regexp_instr('k=ü; K=22', '(k)=([0-9]+)?(ü)?', 1, 1, 1, '', part), regexp_substr('abc', 'b', 1, 1, '', part)
+FROM generate_series(0, 4) AS part ORDER BY part;
+--> 0|K=22|6|4|b
+--> 1|K|6|2|b
+--> 2|22|8|0|NULL
+--> 3|NULL|0|4|NULL
+--> 4|NULL|0|0|NULL
+SELECT regexp_instr('abc', 'b', 1, 1, 2);
+--> error: invalid value for parameter "endoption": 2
+SELECT regexp_replace('abc', 'b', '', 1, -1);
+--> error: invalid value for parameter "n": -1
+SELECT regexp_substr('abc', 'b', 1, 1, '', -1);
+--> error: invalid value for parameter "subexpr": -1
+-- {1,1} sets the greediness of a group.
+SELECT regexp_match('007120', '^(0+){1,1}?(.*)$'), regexp_match('007120', '^(0+?){1,1}(.*)$'), regexp_match('x12y', '(?:(.*?)([0-9]+)(.*)){1,1}');
+--> {0,07120}|{00,7120}|{x,12,y}

@@ -106,3 +106,16 @@ SELECT id FROM shoppers s WHERE EXISTS (SELECT FROM events e WHERE e.shopper = s
 SELECT name FROM shoppers s WHERE NOT EXISTS (SELECT FROM events e WHERE e.shopper = s.id) ORDER BY id;
 --> Dora
 --> Eli
+-- A row before IN.
+SELECT id FROM events WHERE (shopper, at) IN (SELECT shopper, max(at) FROM events GROUP BY shopper) ORDER BY 1;
+--> 6
+--> 8
+--> 10
+--> 11
+SELECT id FROM events e WHERE id > 1 AND (product, 1.0) = ANY (SELECT product, quantity FROM events WHERE shopper = e.shopper AND id < e.id) ORDER BY 1;
+--> 3
+--> 5
+--> 6
+--> 8
+SELECT city FROM shoppers GROUP BY city HAVING (city, count(*)) IN (VALUES ('Berlin', 2), ('Berlin', 2), ('Paris', 2), (NULL, 2));
+--> Berlin

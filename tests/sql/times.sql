@@ -46,3 +46,53 @@ SELECT date_bin('15 minutes', TIMESTAMP '2026-01-01 10:22', TIMESTAMP '2026-01-0
 --> 2026-01-01 10:15:00
 SELECT '2026-13-01'::date;
 --> error: date/time field value out of range: "2026-13-01"
+-- Fields in other orders and forms.
+SELECT '2026 03 29'::date, '2026 Mar 29'::date, '2026 29 Mar'::date, '260329'::date, '2026.088'::date, 'J2461129'::date, '2026-03-29 AD'::date;
+--> 2026-03-29|2026-03-29|2026-03-29|2026-03-29|2026-03-29|2026-03-29|2026-03-29
+SELECT 'Mar 5, 44 BC'::date, '5-Mar-44 BC'::date, '3/5/44 10:00 BC'::timestamp, '0044-03-05 bc'::date, 'Mar 5, 44'::date, 'J10'::date;
+--> 0044-03-05 BC|0044-03-05 BC|0044-03-05 10:00:00 BC|0044-03-05 BC|2044-03-05|4714-12-04 BC
+SELECT t::timestamptz FROM (VALUES (1, 'Sun Mar 29 08:05:09 2026'), (2, 'Sun Mar 29 08:05:09 CEST 2026'), (3, 'Sun Mar 29 08:05:09 2026 -0700'),
+  (4, 'Sun Mar 29 08:05:09 +0000 2026'), (5, 'March 29, 2026 at 8:05 pm Asia/Tokyo'), (6, 'J2461129.25-03'), (7, 'J2461129T101500+01'),
+  (8, '260329 101500')) AS v (id, t) ORDER BY id;
+--> 2026-03-29 08:05:09+00
+--> 2026-03-29 06:05:09+00
+--> 2026-03-29 15:05:09+00
+--> 2026-03-29 08:05:09+00
+--> 2026-03-29 11:05:00+00
+--> 2026-03-29 09:00:00+00
+--> 2026-03-29 09:15:00+00
+--> 2026-03-29 10:15:00+00
+SELECT 'Sun Mar 29 08:05:09'::timestamptz;
+--> error: invalid input syntax for type timestamp with time zone: "Sun Mar 29 08:05:09"
+SELECT '2026 Mar 29 08:00 +01 Europe/Rome'::timestamptz;
+--> error: invalid input syntax for type timestamp with time zone: "2026 Mar 29 08:00 +01 Europe/Rome"
+SELECT '2026 Mar Apr 29'::date;
+--> error: invalid input syntax for type date: "2026 Mar Apr 29"
+SELECT '2026-03 29'::date;
+--> error: invalid input syntax for type date: "2026-03 29"
+-- The literals that read the clock.
+SELECT 'today'::date = current_date, DATE 'tomorrow' - DATE 'yesterday', 'now' = now(), TIME 'now' = localtime, ' Now '::date = current_date;
+--> t|2|t|t|t
+SELECT TIMESTAMP 'yesterday 18:30' - current_date::timestamp, TIMESTAMPTZ '06:00 tomorrow JST' - current_date::timestamptz;
+--> -05:30:00|21:00:00
+SELECT count(*) FROM shoppers WHERE since <> 'today';
+--> 4
+SELECT 'today tomorrow'::date;
+--> error: invalid input syntax for type date: "today tomorrow"
+-- The fields and the precision of an interval.
+SELECT INTERVAL '3-4' YEAR TO MONTH, INTERVAL '5' YEAR TO MONTH, INTERVAL '3 4' DAY TO HOUR, INTERVAL '3 4:05:06' DAY TO MINUTE;
+--> 3 years 4 mons|5 mons|3 days 04:00:00|3 days 04:05:00
+SELECT INTERVAL '4:05' HOUR TO SECOND, INTERVAL '4:05' MINUTE TO SECOND, INTERVAL '2 -4:05' MINUTE TO SECOND, INTERVAL '7' DAY TO MINUTE;
+--> 04:05:00|00:04:05|2 days -00:04:05|00:07:00
+SELECT INTERVAL '0:07.125' MINUTE TO SECOND(2), INTERVAL '-7.125' SECOND(2), INTERVAL(0) '1 day 7.5 s', '7.1234567 s'::interval(9), '7'::interval(1);
+--> 00:00:07.13|-00:00:07.13|1 day 00:00:08|00:00:07.123457|00:00:07
+SELECT x::interval year, CAST(x AS interval day), x::interval hour to minute, x::interval(1)
+FROM (VALUES (INTERVAL '-14 months -3 days -04:05:06.75'), (NULL)) AS v (x) ORDER BY 1;
+--> -1 years|-1 years -2 mons -3 days|-1 years -2 mons -3 days -04:05:00|-1 years -2 mons -3 days -04:05:06.8
+--> NULL|NULL|NULL|NULL
+SELECT INTERVAL '2 days - 3 hours + 1 minute', TIMESTAMP(3) WITH TIME ZONE '2026-03-29 08:00+02', varchar(2) 'abc';
+--> 2 days -02:59:00|2026-03-29 06:00:00+00|ab
+SELECT make_interval(days => 3), make_interval(1, secs := 1.5, hours := -2), make_date(day => 29, year => 2026, month => 3);
+--> 3 days|1 year -01:59:58.5|2026-03-29
+SELECT make_interval(days => 3, 1);
+--> error: positional argument cannot follow named argument

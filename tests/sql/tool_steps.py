@@ -16,6 +16,9 @@ CONDITIONS = [
     "({int2|int4|int8|float8}({small}) < {int})",
     "(text({int}) < {text})",
     "bool({int})",
+    "({int} BETWEEN SYMMETRIC {int} AND {small})",
+    "(({json})['b'][{small}] < {json})",
+    "(regexp_replace({text}, '[a-m]', '#', 1, 2) < concat(VARIADIC {texts}))",
 ]
 
 
@@ -103,7 +106,42 @@ class ToolQueries(Queries):
         items = f"{by}, generate_series(1, {scope.key[0]} % 3 + 1)"
         return Node("select", [f"SELECT DISTINCT ON ({by}) {items} FROM ", source, f" ORDER BY {by}, {', '.join(scope.key)}"])
 
+    def subquery_in_aggregate(self) -> Node:
+        """In its argument and in its filter."""
+        source, scope = self.any_table()
+        total = Node("int", ["max(", *self.subquery("int", scope, 2), ")"])
+        count = Node("big", ["count(*) FILTER (WHERE ", *self.subquery("bool", scope, 2), ")"])
+        by = self.rng.choice(["", f" GROUP BY {scope.of('int')[1]}", f" GROUP BY ROLLUP ({scope.of('int')[1]})"])
+        return self.query([total, count], source, by)
+
+    def row_in_subquery(self) -> Node:
+        """Two columns before IN."""
+        (source, scope), (other, more) = self.any_table(), self.any_table()
+        left, right = (f"{one.key[0]} % 2, {self.rng.choice(one.of('int'))}" for one in (scope, more))
+        test = [f" WHERE ({left}) IN (SELECT {right} FROM ", other, self.where(more + scope, 1), ")"]
+        return self.query(self.some_columns(scope), source, *test)
+
+    def lateral_values(self) -> Node:
+        """Turns columns into rows."""
+        source, scope = self.any_table()
+        sort = self.rng.choice(["int", "text", "ints"])
+        rows = [", LATERAL (VALUES (1, ", self.value(sort, scope, 1), "), (2, ", self.value(sort, scope, 1), ")) AS u (n, x)"]
+        return Node("select", [f"SELECT {scope.key[0]}, u.* FROM ", source, *rows])
+
+    def join_with_function(self) -> Node:
+        """USING with two types."""
+        source, scope = self.any_table()
+        name = self.rng.choice(scope.of("int")).split(".")[1]
+        join = (
+            f" {self.rng.choice(['', 'LEFT', 'RIGHT', 'FULL'])} JOIN generate_series(2::bigint, 5) AS u ({name}) USING ({name})"
+        )
+        return Node("select", [f"SELECT {name}, {scope.key[0]} AS own FROM ", source, join])
+
     FORMS = (
+        row_in_subquery,
+        lateral_values,
+        join_with_function,
+        subquery_in_aggregate,
         by_primary_key,
         subquery_in_on,
         outer_column_in_on,
@@ -125,6 +163,16 @@ def windows_over_subquery(queries: Queries, source: Relation) -> Step:
     return Step(Kind.VIEW, query.format(rows), "tool_windows", f"WITH chosen AS {rows} {for_postgres(query.format('chosen'))}")
 
 
+def joined_writes(queries: Queries, table: Relation, other: Relation) -> list[Step]:
+    """UPDATE ... FROM and DELETE ... USING. A row can have several matches, so the new value does not depend on them."""
+    (source, scope), target = queries.scan(other), queries.rng.choice(["id % 3", "k"])
+    where = f"{source.text()} WHERE w.{target} = {queries.rng.choice(scope.of('int'))}"
+    return [
+        Step(Kind.WRITE, f"UPDATE {table.name} w SET k = (w.k + 1) % 5 FROM {where}"),
+        Step(Kind.WRITE, f"DELETE FROM {table.name} w USING {where} AND w.id % 4 = 0"),
+    ]
+
+
 def add_tool_steps(scenario: Scenario) -> None:
     """A view of each form follows writes and a restart. Then each form is queried."""
     rng, steps = scenario.rng, scenario.steps
@@ -134,6 +182,7 @@ def add_tool_steps(scenario: Scenario) -> None:
     for last in (Kind.KILL, Kind.CHECK, Kind.CHECK):
         for table in [*scenario.tables, *scenario.tables[:2], scenario.source]:
             scenario.add_write(table)
+        steps += joined_writes(queries, scenario.tables[0], rng.choice(scenario.tables[:2]))
         steps.append(Step(last))
     steps += [Step(Kind.QUERY, form(queries)) for form in queries.FORMS * 4]
     steps.append(Step(Kind.QUERY, f"SELECT id, age(at) = age(current_date, at) FROM {scenario.source.name}"))

@@ -116,9 +116,15 @@ DIFFERENCES = [
     Difference("an untyped literal or NULL where PostgreSQL cannot choose a type", UNTYPED, accepted("42725", "42804")),
     Difference("a NULL of another type as an argument", r"NULL::", accepted("42883", "42846")),
     Difference("an array where text or jsonb is expected", ARRAY, accepted("42883", "42846")),
-    Difference("a string or an array of any type as a JSON path", r"jsonb_set|_path|#>|#-|\?[|&]", accepted("42883")),
+    Difference(
+        "a string or an array of any type as a JSON path",
+        r"jsonb_(set|insert|exists|delete)|_path|#>|#-|\?[|&]",
+        accepted("42883"),
+    ),
     Difference("the flag `g` in `regexp_match`", r"regexp_(match|like|split_to_\w+)\(.*'gi?'\)", accepted("22023")),
-    Difference("NULL in a JSON path", r"(jsonb_set|#-|#>|_path).*(NULL|a_texts)", lambda theirs, _: theirs.state == "22004"),
+    Difference(
+        "NULL in a JSON path", r"(jsonb_set|jsonb_insert|#-|#>|_path).*(NULL|a_texts)", lambda theirs, _: theirs.state == "22004"
+    ),
     Difference("`AM` in `to_char` from the 24th hour on", r"to_char\('24:00'", lambda _, ours: ours.rows == [("12 PM",)]),
     Difference("`right(text, -2147483648)`", r"right\(.*-2147483648", lambda _, ours: ours.rows == [("",)]),
     Difference("PostgreSQL 15 lets the fields wrap around", r"make_interval", rejected("22008")),

@@ -39,6 +39,7 @@ LOOKUPS = [
 OTHER_QUERIES = [
     ("SELECT at + INTERVAL $1 FROM v WHERE id = 7", ["1 day", "2 days"]),
     ("SELECT $1 BETWEEN at::date AND at FROM v WHERE id = 7", ["2025-03-08", "2025-03-08 12:00"]),
+    ("SELECT 'now' = now() FROM v WHERE id = $1", ["7", "8"]),
     ("SELECT $1 IS NULL FROM v WHERE id = 7", ["a", None]),
     ("SELECT id FROM v ORDER BY id LIMIT 1 + $1", ["1", "2"]),
 ]
@@ -75,6 +76,13 @@ class PlanCacheTest(NodeTest):
         name = self.prepare(sql, types)
         self.eventually(lambda: any(self.is_cached(name, *values) for _ in range(4)), what=f"a cached plan for {sql}")
         return name
+
+    def test_random_uuid(self):
+        """Property: a statement that draws UUIDs never gets a cached plan."""
+        self.cached("SELECT id FROM v WHERE id = $1", "7")
+        name = self.prepare("SELECT gen_random_uuid() FROM v WHERE id = $1")
+        self.assertFalse(any(self.is_cached(name, "7") for _ in range(8)))
+        self.assertEqual(len({self.execute(name, "7").rows[0] for _ in range(8)}), 8)
 
     def test_same_results(self):
         """Property: a repeated statement has the rows, types and errors of a first execution. Fails if a plan keeps a value."""

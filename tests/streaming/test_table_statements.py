@@ -42,6 +42,26 @@ class TableStatementsTest(NodeTest):
             self.assertEqual(node.query(*[f"DELETE FROM {table} RETURNING n"] * 2), ["5", "6"])
         self.assertIn("WARNING", node.psql("BEGIN", "INSERT INTO t VALUES (1) RETURNING id", "ROLLBACK").stderr)
 
+    def test_numeric_with_more_digits_than_a_value(self):
+        """Property: such a column holds every number. Fails if its precision is an index into the powers of ten."""
+        node = self.start_node()
+        node.query("CREATE TABLE w (a numeric(39,2), b numeric(1000,0))", f"INSERT INTO w VALUES (-1.5, {'9' * 38})")
+        self.assertEqual(node.query("SELECT * FROM w"), [f"-1.50|{'9' * 38}"])
+
+    def test_clock_literals(self):
+        """Property: a write reads the clock. Fails if a stored object keeps the time at which it was planned."""
+        node = self.start_node()
+        node.query("CREATE TABLE c (at timestamptz)", "INSERT INTO c VALUES ('now')")
+        self.assertEqual(node.query("SELECT at BETWEEN 'yesterday' AND 'now' FROM c"), ["t"])
+        for statement in (
+            "CREATE VIEW v AS SELECT * FROM c WHERE at > 'today'",
+            "CREATE MATERIALIZED VIEW v AS SELECT * FROM c WHERE at > 'today'",
+            "CREATE TABLE d (at timestamptz DEFAULT 'now')",
+            "ALTER TABLE c ADD day date DEFAULT 'today'",
+            "CREATE FUNCTION f() RETURNS date RETURN DATE 'today'",
+        ):
+            self.assertIn("only as a literal in an ad hoc statement", node.psql(statement).stderr, statement)
+
     def test_defaults_of_added_columns(self):
         """Property: existing rows get the default of the time of ALTER. Fails if it replaces a NULL, or changes at a restart."""
         node = self.start_node()

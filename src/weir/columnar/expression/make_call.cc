@@ -5,6 +5,7 @@
 #include "weir/base/is_among.h"
 #include "weir/base/work_scope.h"
 #include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/expression/clock_literal.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
@@ -77,7 +78,7 @@ Result<void> make_path(std::string_view& name, std::vector<ExpressionPtr>& argum
   if (arguments.size() < 2 || kind_of(1) != TypeKind::kArray) return {};
   if (kind_of(0) != TypeKind::kJsonb && kind_of(0) != TypeKind::kUnknown) return {};
   WEIR_TRY(arguments[1], make_cast(arguments[1], {TypeKind::kText}));
-  if (name == "-") name = "- names";
+  if (name == "-" || name == "jsonb_delete") name = "- names";
   return {};
 }
 
@@ -99,6 +100,28 @@ Result<ExpressionPtr> make_extract_path(std::string_view name, std::vector<Expre
     return fail(SqlState::kUndefinedFunction, fmt::format("function {} does not accept an array; use the operator #>", name));
   WEIR_TRY(ExpressionPtr path, make_call("array", std::move(arguments)));
   return make_call(name.ends_with("text") ? "#>>" : "#>", {std::move(json), std::move(path)});
+}
+
+// json[step] is json #> ARRAY[step].
+Result<ExpressionPtr> make_json_subscript(const ExpressionPtr& json, const ExpressionPtr& step) {
+  if (const TypeKind kind = step->type().kind; !is_text(step) && kind != TypeKind::kSmallint && kind != TypeKind::kInteger) {
+    return fail_with_hint(SqlState::kDatatypeMismatch, fmt::format("subscript type {} is not supported", name_of(step->type())),
+                          "cast it to integer or text");
+  }
+  WEIR_TRY(const ExpressionPtr text, make_cast(step, {TypeKind::kText}));
+  WEIR_TRY(ExpressionPtr item, make_extract_path("jsonb_extract_path", {json, text}));
+  if (text->literal() != nullptr && !text->literal()->is_null()) return item;
+  WEIR_TRY(ExpressionPtr has_step, make_call("is not null", {text}));
+  return make_case({{std::move(has_step), std::move(item)}}, nullptr);
+}
+
+// Whether the planner versions without ZoneContext::handles_edge_cases lack the function.
+bool is_new_in_version_7(std::string_view name, const std::vector<ExpressionPtr>& arguments) {
+  constexpr std::string_view kNames[] = {"to_number",        "jsonb_concat",      "jsonb_contained", "jsonb_contains",
+                                         "jsonb_delete",     "jsonb_delete_path", "jsonb_exists",    "jsonb_exists_all",
+                                         "jsonb_exists_any", "jsonb_insert"};
+  if (name == "regexp_replace" && arguments.size() == 4) return !is_text(arguments[3]);
+  return is_among(kNames, name) || (name.starts_with("regexp_") && arguments.size() > 4);
 }
 
 // timezone(zone, time) is time AT TIME ZONE zone.
@@ -136,12 +159,13 @@ Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<Expression
     WEIR_TRY(ExpressionPtr made, special->make(name, std::move(arguments)));
     return check_depth(std::move(made));
   }
-  if (name == "gen_random_uuid") {
+  if (name == "gen_random_uuid" && arguments.empty()) {
     return fail_with_hint(SqlState::kFeatureNotSupported, "nondeterministic function gen_random_uuid is not supported",
                           "generate the value in the client, or derive it from a unique text: md5(text)::uuid");
   }
-  if (name == "to_number" && !handles_edge_cases())
-    return fail(SqlState::kUndefinedFunction, "function to_number does not exist");
+  if (!handles_edge_cases() && is_new_in_version_7(name, arguments)) return undefined_function(name, arguments);
+  if (name == "[]" && arguments.size() == 2 && arguments[0]->type().kind == TypeKind::kJsonb && handles_edge_cases())
+    return make_json_subscript(arguments[0], arguments[1]);
   const bool is_age_now = name == "age" && arguments.size() == 1;
   if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
     return fail(SqlState::kFeatureNotSupported,
@@ -218,8 +242,10 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     ExpressionPtr call = apply(*read, {text}, type);
     Result<Value> parsed = constant(*call);
     if (is_work_interrupted()) return call;  // the planner asserts that its own casts succeed
-    if (!parsed) return fail_in_literal(parsed.error(), std::get<std::string>(known->datum));
-    return make_literal(std::move(*parsed));
+    if (parsed) return make_literal(std::move(*parsed));
+    const auto& written = std::get<std::string>(known->datum);
+    if (Result<ExpressionPtr> time = LiteralClock::read(written, type); !time || *time != nullptr) return time;
+    return fail_in_literal(parsed.error(), written);
   }
   const Function* const cast = find_cast(from.kind, type.kind);
   if (cast == nullptr || (implicit && from.kind != type.kind && !is_implicitly_castable(from.kind, type.kind))) {

@@ -60,7 +60,8 @@ Result<Type> elements_to_array(std::string_view, Arguments& arguments) {
 
 Result<Type> subscript_type(std::string_view name, Arguments& arguments) {
   if (arguments[0]->type().kind == kJsonb) {
-    return fail(SqlState::kDatatypeMismatch, "subscripting jsonb is not supported; use column->0 or column->>'name'");
+    return fail(SqlState::kDatatypeMismatch, arguments.size() > 2 ? "jsonb subscript does not support slices"
+                                                                  : "subscripting jsonb is not supported; use column->0");
   }
   if (const Type& type = arguments[0]->type(); type.kind != kArray && type.kind != kUnknown) {
     return fail(SqlState::kDatatypeMismatch,

@@ -18,7 +18,7 @@
 
 namespace weir::columnar {
 
-inline constexpr size_t kParametersMax = 4;
+inline constexpr size_t kParametersMax = 7;
 
 // An evaluated argument: a column, or one constant for all rows. At least one argument of a call is a column.
 class Operand {

@@ -107,6 +107,7 @@ void without_json_element(std::string_view json, int32_t index, std::string& out
 struct JsonEdit {
   std::optional<std::string_view> value;  // nullopt deletes the item
   bool may_add = false;
+  enum class Place : uint8_t { kInstead, kBefore, kAfter } place = Place::kInstead;  // relative to an existing item
 };
 
 std::optional<int64_t> index_in_path(const std::string& step, size_t depth, Row& row) {
@@ -152,7 +153,11 @@ void edit_at(std::string_view json, const std::vector<std::string>& path, size_t
       builder.begin(items.name());
       edit_at(items.value(), path, depth + 1, edit, out, row);
     } else if (edit.value) {
+      if (is_object && edit.place != JsonEdit::Place::kInstead)
+        return row.fail(SqlState::kInvalidParameterValue, "cannot replace existing key; use jsonb_set");
+      if (edit.place == JsonEdit::Place::kAfter) builder.add({}, items.value());
       builder.add(items.name(), *edit.value);
+      if (edit.place == JsonEdit::Place::kBefore) builder.add({}, items.value());
     }
   }
   if (!is_found && !is_before && is_last && edit.value && edit.may_add) builder.add(name, *edit.value);
@@ -182,6 +187,21 @@ struct SetOrAddInJson {
     set(json, steps, value, true, out, row);
   }
   SetInJson set;
+};
+struct InsertInJson {
+  void operator()(std::string_view json, std::string_view steps, std::string_view value, bool is_after, std::string& out,
+                  Row& row) {
+    if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot set path in scalar");
+    const JsonEdit edit{value, true, is_after ? JsonEdit::Place::kAfter : JsonEdit::Place::kBefore};
+    if (const auto* const known = path.of(steps, row)) edit_json(json, *known, edit, out, row);
+  }
+  CachedPath path;
+};
+struct InsertBeforeInJson {
+  void operator()(std::string_view json, std::string_view steps, std::string_view value, std::string& out, Row& row) {
+    insert(json, steps, value, false, out, row);
+  }
+  InsertInJson insert;
 };
 struct WithoutPath {
   void operator()(std::string_view json, std::string_view steps, std::string& out, Row& row) {
@@ -259,6 +279,14 @@ constexpr Function kJsonEdits[] = {
     {"?&", {kJsonb, kText}, kBoolean, each_with<HasNames<true>>, true, true, true},
     {"jsonb_set", {kJsonb, kText, kJsonb}, kJsonb, each_with<SetOrAddInJson>, true, true, true},
     {"jsonb_set", {kJsonb, kText, kJsonb, kBoolean}, kJsonb, each_with<SetInJson>, true, true, true},
+    {"jsonb_insert", {kJsonb, kText, kJsonb}, kJsonb, each_with<InsertBeforeInJson>, true, true, true},
+    {"jsonb_insert", {kJsonb, kText, kJsonb, kBoolean}, kJsonb, each_with<InsertInJson>, true, true, true},
+    {"jsonb_concat", {kJsonb, kJsonb}, kJsonb, each<join_json>},
+    {"jsonb_delete", {kJsonb, kText}, kJsonb, each<without_name>},
+    {"jsonb_delete", {kJsonb, kInteger}, kJsonb, each<without_json_element>},
+    {"jsonb_delete_path", {kJsonb, kText}, kJsonb, each_with<WithoutPath>, true, true, true},
+    {"jsonb_exists_any", {kJsonb, kText}, kBoolean, each_with<HasNames<false>>, true, true, true},
+    {"jsonb_exists_all", {kJsonb, kText}, kBoolean, each_with<HasNames<true>>, true, true, true},
     {"jsonb_strip_nulls", {kJsonb}, kJsonb, each<strip_nulls>},
     {"json_strip_nulls", {kJsonb}, kJsonb, each<strip_nulls>},
     {"jsonb_pretty", {kJsonb}, kText, each<pretty>},

@@ -19,6 +19,7 @@
 #include "weir/columnar/functions/match_cache.h"
 #include "weir/columnar/functions/regex_search.h"
 #include "weir/columnar/functions/regex_syntax.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -86,6 +87,9 @@ struct RecentPattern {
 RecentPattern* recent_pattern(std::string_view pattern, std::string_view flags) {
   constexpr size_t kRecentPatternsMax = 8;
   thread_local std::vector<RecentPattern> recent;  // the latest first
+  const bool is_forced = pattern.contains(kForcedGreediness) && handles_edge_cases();
+  const std::string forced = is_forced ? with_forced_greediness(pattern) : std::string();
+  if (is_forced) pattern = forced;
   auto found =
       std::ranges::find_if(recent, [&](const RecentPattern& one) { return one.pattern == pattern && one.flags == flags; });
   if (found == recent.end()) {
@@ -190,40 +194,65 @@ size_t rewritten_bytes(std::string_view rewrite, const std::vector<re2::StringPi
   return bytes;
 }
 
+// Fails the row unless `is_valid`.
+bool check_parameter(std::string_view name, int32_t value, bool is_valid, Row& row) {
+  if (!is_valid) row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"{}\": {}", name, value));
+  return is_valid;
+}
+
+// Calls `visit` for each match from character `start` on, until it returns false. `parts` then has the match and its groups.
+template <typename Visit>
+void each_match(Regex& compiled, std::string_view text, int32_t start, std::span<re2::StringPiece> parts, Row& row, Visit visit) {
+  if (!check_parameter("start", start, start >= 1, row)) return;
+  if (start > 1 && static_cast<size_t>(start - 1) > count_characters(text)) return;
+  size_t at = start == 1 ? 0 : char_offset(text, static_cast<size_t>(start - 1));
+  RegexSearch search(compiled, text);
+  while (at <= text.size() && search.find(at, parts)) {
+    if (!visit()) return;
+    at = next_search_offset(parts[0], text);
+  }
+  check_search(search, row);
+}
+
+// The optional arguments of regexp_replace.
+struct ReplacedMatches {
+  explicit ReplacedMatches(std::string_view letters = {}) : number(letters.contains('g') ? 0 : 1), flags(letters) {}
+  explicit ReplacedMatches(int32_t from, int32_t nth = 1, std::string_view letters = {})
+      : start(from), number(nth), flags(letters) {}
+  int32_t start = 1;
+  int32_t number;  // 0 for all
+  std::string_view flags;
+};
+
+template <typename... Optional>
 struct RegexpReplace {
-  void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, std::string_view flags,
+  void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, Optional... optional,
                   std::string& out, Row& row) {
-    Regex* const compiled = pattern_.of(pattern, flags, row);
+    const ReplacedMatches which{optional...};
+    if (!check_parameter("start", which.start, which.start >= 1, row)) return;
+    if (!check_parameter("n", which.number, which.number >= 0, row)) return;
+    Regex* const compiled = pattern_.of(pattern, which.flags, row);
     if (compiled == nullptr) return;
     const std::string rewrite = rewrite_of(replacement, compiled->program().NumberOfCapturingGroups());
     std::string problem;
     if (!compiled->program().CheckRewriteString(rewrite, &problem))
       return row.fail(SqlState::kInvalidRegularExpression, "invalid replacement: " + problem);
-    const bool is_global = flags.contains('g');
     parts_.resize(static_cast<size_t>(re2::RE2::MaxSubmatch(rewrite)) + 1);
-    const int count = static_cast<int>(parts_.size());
     size_t copied = 0;
-    RegexSearch search(*compiled, text);
-    for (size_t at = 0; at <= text.size();) {
-      if (!search.find(at, parts_) || !row.charge(rewrite.size())) break;
+    int64_t found = 0;
+    each_match(*compiled, text, which.start, parts_, row, [&] {
+      if (++found < which.number) return true;
       const auto begin = static_cast<size_t>(parts_[0].data() - text.data());
-      if (!row.check_result_size(begin - copied + rewritten_bytes(rewrite, parts_))) return;
+      if (!row.charge(rewrite.size()) || !row.check_result_size(begin - copied + rewritten_bytes(rewrite, parts_))) return false;
       out += text.substr(copied, begin - copied);
-      compiled->program().Rewrite(&out, rewrite, parts_.data(), count);
+      compiled->program().Rewrite(&out, rewrite, parts_.data(), static_cast<int>(parts_.size()));
       copied = begin + parts_[0].size();
-      if (!is_global) break;
-      at = next_search_offset(parts_[0], text);
-    }
-    if (check_search(search, row)) out += text.substr(copied);
+      return which.number == 0;
+    });
+    if (!row.failed()) out += text.substr(copied);
   }
   CachedRegex pattern_;
   std::vector<re2::StringPiece> parts_;
-};
-struct RegexpReplaceFirst {
-  void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, std::string& out, Row& row) {
-    replaced_(text, pattern, replacement, "", out, row);
-  }
-  RegexpReplace replaced_;
 };
 
 // substring(text FROM pattern): the first capture group, or the whole match if there is none.
@@ -241,97 +270,64 @@ struct RegexpSubstring {
   CachedRegex pattern_;
 };
 
-// Calls `visit` for each match from character `start` on, until it returns false. Fails the row if `start` is less than 1.
-template <typename Visit>
-void each_match(Regex* compiled, std::string_view text, int32_t start, Row& row, Visit visit) {
-  if (compiled == nullptr) return;
-  if (start < 1)
-    return row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"start\": {}", start));
-  size_t at = char_offset(text, static_cast<size_t>(start - 1));
-  if (static_cast<size_t>(start - 1) > count_characters(text)) return;
-  re2::StringPiece found;
-  RegexSearch search(*compiled, text);
-  while (at <= text.size() && search.find(at, {&found, 1})) {
-    if (!visit(found)) return;
-    at = next_search_offset(found, text);
-  }
-  check_search(search, row);
-}
-
+template <typename... Optional>
 struct RegexpCount {
-  int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, std::string_view flags, Row& row) {
-    int32_t count = 0;
-    each_match(pattern_.of(pattern, flags, row), text, start, row, [&](const re2::StringPiece&) {
-      ++count;
-      return true;
-    });
-    return count;
+  int32_t operator()(std::string_view text, std::string_view pattern, Optional... optional, Row& row) {
+    return count(text, pattern, row, optional...);
+  }
+  int32_t count(std::string_view text, std::string_view pattern, Row& row, int32_t start = 1, std::string_view flags = {}) {
+    int32_t matches = 0;
+    re2::StringPiece match;
+    if (Regex* const compiled = pattern_.of(pattern, flags, row))
+      each_match(*compiled, text, start, {&match, 1}, row, [&] { return ++matches > 0; });
+    return matches;
   }
   CachedRegex pattern_;
 };
-struct RegexpCountFrom {
-  int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, Row& row) {
-    return counted_(text, pattern, start, "", row);
-  }
-  RegexpCount counted_;
-};
-struct RegexpCountAll {
-  int32_t operator()(std::string_view text, std::string_view pattern, Row& row) { return counted_(text, pattern, 1, "", row); }
-  RegexpCount counted_;
-};
 
-// Finds the Nth match, or nullopt if there are fewer.
 class NthMatch {
  public:
-  std::optional<re2::StringPiece> find(std::string_view text, std::string_view pattern, int32_t start, int32_t number, Row& row) {
-    std::optional<re2::StringPiece> match;
-    if (number < 1) row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"n\": {}", number));
-    if (row.failed()) return match;
-    each_match(pattern_.of(pattern, "", row), text, start, row, [&](const re2::StringPiece& found) {
-      if (--number == 0) match = found;
-      return number > 0;
-    });
-    return match;
+  // The Nth match, or one of its groups. Nullopt if there is none.
+  std::optional<std::string_view> find(std::string_view text, std::string_view pattern, Row& row, int32_t start = 1,
+                                       int32_t number = 1, std::string_view flags = {}, int32_t group = 0) {
+    if (!check_parameter("n", number, number >= 1, row) || !check_parameter("subexpr", group, group >= 0, row)) return {};
+    if (flags.contains('g')) row.fail(SqlState::kInvalidParameterValue, "this function does not support the \"global\" option");
+    Regex* const compiled = row.failed() ? nullptr : pattern_.of(pattern, flags, row);
+    if (compiled == nullptr) return {};
+    const int groups = compiled->program().NumberOfCapturingGroups();
+    parts_.resize(static_cast<size_t>(std::min(group, groups)) + 1);
+    each_match(*compiled, text, start, parts_, row, [&] { return --number > 0; });
+    // Without groups, the whole match counts as the first.
+    if (number > 0 || group > std::max(groups, 1) || (parts_.size() > 1 && parts_.back().data() == nullptr)) return {};
+    return view(parts_.back());
+  }
+  // The position of its first character, or with `end_option` 1 that of the next character after it; 0 if there is none.
+  int32_t position(std::string_view text, std::string_view pattern, Row& row, int32_t start = 1, int32_t number = 1,
+                   int32_t end_option = 0, std::string_view flags = {}, int32_t group = 0) {
+    if (!check_parameter("endoption", end_option, end_option == 0 || end_option == 1, row)) return 0;
+    const std::optional<std::string_view> found = find(text, pattern, row, start, number, flags, group);
+    if (!found) return 0;
+    const size_t bytes = static_cast<size_t>(found->data() - text.data()) + (end_option == 1 ? found->size() : 0);
+    return static_cast<int32_t>(count_characters(text.substr(0, bytes))) + 1;
   }
 
  private:
   CachedRegex pattern_;
+  std::vector<re2::StringPiece> parts_;
 };
+template <typename... Optional>
 struct RegexpSubstr : NthMatch {
-  bool operator()(std::string_view text, std::string_view pattern, int32_t start, int32_t number, std::string& out, Row& row) {
-    const auto found = find(text, pattern, start, number, row);
-    if (found) out += view(*found);
+  bool operator()(std::string_view text, std::string_view pattern, Optional... optional, std::string& out, Row& row) {
+    const std::optional<std::string_view> found = find(text, pattern, row, optional...);
+    if (found) out += *found;
     return found.has_value();
   }
 };
-struct RegexpSubstrFrom {
-  bool operator()(std::string_view text, std::string_view pattern, int32_t start, std::string& out, Row& row) {
-    return part_(text, pattern, start, 1, out, row);
-  }
-  RegexpSubstr part_;
-};
-struct RegexpSubstrFirst {
-  bool operator()(std::string_view text, std::string_view pattern, std::string& out, Row& row) {
-    return part_(text, pattern, 1, 1, out, row);
-  }
-  RegexpSubstr part_;
-};
+template <typename... Optional>
 struct RegexpInstr : NthMatch {
-  int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, int32_t number, Row& row) {
-    const auto found = find(text, pattern, start, number, row);
-    if (!found) return 0;
-    return static_cast<int32_t>(count_characters(text.substr(0, static_cast<size_t>(found->data() - text.data())))) + 1;
+  int32_t operator()(std::string_view text, std::string_view pattern, Optional... optional, Row& row) {
+    return position(text, pattern, row, optional...);
   }
-};
-struct RegexpInstrFrom {
-  int32_t operator()(std::string_view text, std::string_view pattern, int32_t start, Row& row) {
-    return place_(text, pattern, start, 1, row);
-  }
-  RegexpInstr place_;
-};
-struct RegexpInstrFirst {
-  int32_t operator()(std::string_view text, std::string_view pattern, Row& row) { return place_(text, pattern, 1, 1, row); }
-  RegexpInstr place_;
 };
 struct MatchesWith {
   bool operator()(std::string_view text, std::string_view pattern, std::string_view flags, Row& row) {
@@ -347,26 +343,48 @@ void similar_with(std::string_view pattern, std::string_view escape, std::string
 }
 void similar(std::string_view pattern, std::string& out) { append_similar(pattern, "\\", out); }
 
+using RegexFlags = std::string_view;
+
 constexpr Function kPatterns[] = {
     {"similar to", {kText}, kText, each<similar>},
     {"similar to", {kText, kText}, kText, each<similar_with>},
-    {"regexp_count", {kText, kText}, kInteger, each_with<RegexpCountAll>},
-    {"regexp_count", {kText, kText, kInteger}, kInteger, each_with<RegexpCountFrom>},
-    {"regexp_count", {kText, kText, kInteger, kText}, kInteger, each_with<RegexpCount>},
-    {"regexp_substr", {kText, kText}, kText, each_with<RegexpSubstrFirst>},
-    {"regexp_substr", {kText, kText, kInteger}, kText, each_with<RegexpSubstrFrom>},
-    {"regexp_substr", {kText, kText, kInteger, kInteger}, kText, each_with<RegexpSubstr>},
-    {"regexp_instr", {kText, kText}, kInteger, each_with<RegexpInstrFirst>},
-    {"regexp_instr", {kText, kText, kInteger}, kInteger, each_with<RegexpInstrFrom>},
-    {"regexp_instr", {kText, kText, kInteger, kInteger}, kInteger, each_with<RegexpInstr>},
+    {"regexp_count", {kText, kText}, kInteger, each_with<RegexpCount<>>},
+    {"regexp_count", {kText, kText, kInteger}, kInteger, each_with<RegexpCount<int32_t>>},
+    {"regexp_count", {kText, kText, kInteger, kText}, kInteger, each_with<RegexpCount<int32_t, RegexFlags>>},
+    {"regexp_substr", {kText, kText}, kText, each_with<RegexpSubstr<>>},
+    {"regexp_substr", {kText, kText, kInteger}, kText, each_with<RegexpSubstr<int32_t>>},
+    {"regexp_substr", {kText, kText, kInteger, kInteger}, kText, each_with<RegexpSubstr<int32_t, int32_t>>},
+    {"regexp_substr", {kText, kText, kInteger, kInteger, kText}, kText, each_with<RegexpSubstr<int32_t, int32_t, RegexFlags>>},
+    {"regexp_substr",
+     {kText, kText, kInteger, kInteger, kText, kInteger},
+     kText,
+     each_with<RegexpSubstr<int32_t, int32_t, RegexFlags, int32_t>>},
+    {"regexp_instr", {kText, kText}, kInteger, each_with<RegexpInstr<>>},
+    {"regexp_instr", {kText, kText, kInteger}, kInteger, each_with<RegexpInstr<int32_t>>},
+    {"regexp_instr", {kText, kText, kInteger, kInteger}, kInteger, each_with<RegexpInstr<int32_t, int32_t>>},
+    {"regexp_instr", {kText, kText, kInteger, kInteger, kInteger}, kInteger, each_with<RegexpInstr<int32_t, int32_t, int32_t>>},
+    {"regexp_instr",
+     {kText, kText, kInteger, kInteger, kInteger, kText},
+     kInteger,
+     each_with<RegexpInstr<int32_t, int32_t, int32_t, RegexFlags>>},
+    {"regexp_instr",
+     {kText, kText, kInteger, kInteger, kInteger, kText, kInteger},
+     kInteger,
+     each_with<RegexpInstr<int32_t, int32_t, int32_t, RegexFlags, int32_t>>},
     {"regexp_like", {kText, kText, kText}, kBoolean, each_with<MatchesWith>},
     {"~", {kText, kText}, kBoolean, each_with<Matches<true, false>>},
     {"!~", {kText, kText}, kBoolean, each_with<Matches<false, false>>},
     {"~*", {kText, kText}, kBoolean, each_with<Matches<true, true>>},
     {"!~*", {kText, kText}, kBoolean, each_with<Matches<false, true>>},
     {"regexp_like", {kText, kText}, kBoolean, each_with<Matches<true, false>>},
-    {"regexp_replace", {kText, kText, kText}, kText, each_with<RegexpReplaceFirst>},
-    {"regexp_replace", {kText, kText, kText, kText}, kText, each_with<RegexpReplace>},
+    {"regexp_replace", {kText, kText, kText}, kText, each_with<RegexpReplace<>>},
+    {"regexp_replace", {kText, kText, kText, kText}, kText, each_with<RegexpReplace<RegexFlags>>},
+    {"regexp_replace", {kText, kText, kText, kInteger}, kText, each_with<RegexpReplace<int32_t>>},
+    {"regexp_replace", {kText, kText, kText, kInteger, kInteger}, kText, each_with<RegexpReplace<int32_t, int32_t>>},
+    {"regexp_replace",
+     {kText, kText, kText, kInteger, kInteger, kText},
+     kText,
+     each_with<RegexpReplace<int32_t, int32_t, RegexFlags>>},
     {"substring", {kText, kText}, kText, each_with<RegexpSubstring>},
 };
 

@@ -76,6 +76,39 @@ bool is_non_greedy(std::string_view pattern) {
   return false;
 }
 
+std::string with_forced_greediness(std::string_view pattern) {
+  std::string text;
+  bool is_in_class = false, is_plain_group = false;
+  size_t quantifiers = 0;
+  size_t quantifier_end = 0;  // or the end of the parenthesis, where a ? is no quantifier either
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    const char c = pattern[i];
+    if (c == '\\') {
+      text += pattern.substr(i++, 2);
+      continue;
+    }
+    if (is_in_class || c == '[') {
+      is_in_class = c != ']';
+    } else if (c == '(') {
+      is_plain_group = true;
+      quantifiers = 0;
+      quantifier_end = text.size() + 1;
+    } else if (c == '*' || c == '+' || c == '}' || (c == '?' && text.size() != quantifier_end)) {
+      ++quantifiers;
+      quantifier_end = text.size() + 1;
+    } else if (c == '|' || c == ')') {
+      if (is_plain_group && quantifiers == 1 && pattern.substr(i).starts_with(kForcedGreediness)) {
+        i += kForcedGreediness.size() - 1;
+        if (text[quantifier_end] == '?') text.erase(quantifier_end, 1);
+        if (pattern.substr(i + 1).starts_with('?')) text.insert(quantifier_end, 1, pattern[++i]);
+      }
+      is_plain_group = false;
+    }
+    text += c;
+  }
+  return text;
+}
+
 void append_similar(std::string_view pattern, std::string_view escape, std::string& out) {
   constexpr std::string_view kOthers = "\\.^$";  // special in a regular expression, but not in SIMILAR TO
   bool is_escaped = false, is_in_class = false;

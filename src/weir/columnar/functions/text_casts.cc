@@ -12,6 +12,7 @@
 #include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/padded_text.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/free_form.h"
 #include "weir/columnar/time/infinity.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_of_day.h"
@@ -103,6 +104,13 @@ bool read_boolean(std::string_view text, Row& row) {
 // Parses a date, a timestamp or a timestamptz. As in PostgreSQL, the first two ignore a time zone.
 template <TypeKind kind>
 std::optional<int64_t> parse_time_of_kind(std::string_view text) {
+  const auto value_of = [](const WrittenTime& time) -> int64_t {
+    return kind == kDate ? detail::floor_days(time.local) : kind == kTimestamp ? time.local : time.moment(session_zone());
+  };
+  // The usual parser adds a century to a year of two digits.
+  if (trim(text).ends_with("BC") && handles_edge_cases()) {
+    if (const std::optional<WrittenTime> time = parse_free_form_time(text)) return value_of(*time);
+  }
   if constexpr (kind == kDate) {
     if (const std::optional<int32_t> days = parse_date(text)) return *days;
   }
@@ -110,12 +118,12 @@ std::optional<int64_t> parse_time_of_kind(std::string_view text) {
     if (const std::optional<int64_t> time = parse_timestamp(text)) return time;
   }
   const ZoneContext& context = TimeZoneScope::current();
-  const std::optional<WrittenTime> time = parse_written_time(text, context.has_zone_names);
-  if (!time) return std::nullopt;
-  return kind == kDate ? detail::floor_days(time->local) : kind == kTimestamp ? time->local : time->moment(context.zone);
+  std::optional<WrittenTime> time = parse_written_time(text, context.has_zone_names);
+  if (!time && context.handles_edge_cases) time = parse_free_form_time(text);
+  return time ? std::optional(value_of(*time)) : std::nullopt;
 }
 
-// Of PostgreSQL's special inputs, those that need a clock are rejected.
+// The special inputs that need a clock are left to LiteralClock.
 template <TypeKind kind, typename T>
 T read_time(std::string_view text, Row& row) {
   if (const std::optional<int64_t> value = parse_time_of_kind<kind>(text)) {
@@ -134,7 +142,7 @@ T read_time(std::string_view text, Row& row) {
   if (word == "now" || word == "today" || word == "tomorrow" || word == "yesterday") {
     row.fail(
         SqlState::kFeatureNotSupported,
-        fmt::format("nondeterministic date/time value \"{}\" is not allowed in views; use a column of the event instead", word));
+        fmt::format("date/time value \"{}\" is allowed only as a literal in an ad hoc statement; use a column or now()", word));
   } else if (infinite) {
     row.fail(SqlState::kFeatureNotSupported,
              fmt::format("date/time value \"{}\" is not supported in an object from an earlier version; create it again", text));
@@ -161,6 +169,7 @@ int64_t read_time_of_day(std::string_view text, Row& row) {
 Interval read_interval(std::string_view text, Row& row) {
   std::optional<Interval> value = parse_interval(text);
   if (!value && handles_edge_cases()) value = parse_alternative_interval(text);
+  if (!value && handles_edge_cases()) value = parse_free_form_interval(text);
   if (!value) row.fail(SqlState::kInvalidDatetimeFormat, invalid(text, kInterval));
   return value.value_or(Interval{});
 }

@@ -66,13 +66,24 @@ Interval justify_interval(Interval value, Row& row) {
   return value;
 }
 
+// A cast to interval(digits). Halves are rounded away from zero.
+Interval interval_with_precision(Interval value, int32_t digits, Row& row) {
+  int64_t unit = detail::kSecondUs;
+  for (int32_t i = 0; i < digits && unit > 1; ++i) unit /= 10;
+  const __int128 time = (__int128{value.microseconds} + (value.microseconds < 0 ? -unit : unit) / 2) / unit * unit;
+  value.microseconds = static_cast<int64_t>(time);
+  if (time != value.microseconds) row.fail(SqlState::kDatetimeFieldOverflow, "interval out of range");
+  return value;
+}
+
 constexpr Function kJustifyFunctions[] = {
     {"justify_hours", {kInterval}, kInterval, each<hours_to_days>},
     {"justify_days", {kInterval}, kInterval, each<days_to_months>},
     {"justify_interval", {kInterval}, kInterval, each<justify_interval>},
+    {"with precision", {kInterval, kInteger}, kInterval, each<interval_with_precision>},
 };
 
-// Functions with more than kParametersMax parameters.
+// Functions of the fields of a time.
 
 constexpr size_t kTimeNumbersMax = 7;
 

@@ -9,6 +9,7 @@
 #include "weir/base/text.h"
 #include "weir/codec/csv_date.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/free_form.h"
 #include "weir/columnar/time/infinity.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_unit.h"
@@ -41,7 +42,8 @@ bool may_be_local_unit(const ExpressionPtr& unit) {
 bool may_lack_zone(const ExpressionPtr& text) {
   const auto* const written = literal_datum<std::string>(text);
   if (written == nullptr) return true;
-  const std::optional<WrittenTime> time = parse_written_time(*written);
+  std::optional<WrittenTime> time = parse_written_time(*written);
+  if (!time && handles_edge_cases()) time = parse_free_form_time(*written);
   return time && !time->has_zone();
 }
 

@@ -6,6 +6,7 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/date_fields.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
@@ -113,33 +114,15 @@ class TimeScanner {
   bool is_out_of_range_ = false;
 };
 
-// Maps "jan", "january" or "sept" to 1 to 12; returns 0 for other words.
-int month_named(std::string_view word) {
-  constexpr std::string_view kNames[] = {"january", "february", "march",     "april",   "may",      "june",
-                                         "july",    "august",   "september", "october", "november", "december"};
-  constexpr size_t kShort = 3;
-  const auto* const name = std::ranges::find_if(kNames, [&](std::string_view one) {
-    return one == word || (word.size() == kShort && one.starts_with(word)) || (word == "sept" && one.starts_with(word));
-  });
-  return name == std::end(kNames) ? 0 : static_cast<int>(name - kNames) + 1;
-}
-bool is_weekday(std::string_view word) {
-  constexpr std::string_view kNames[] = {"monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"};
-  return word.size() >= 3 && std::ranges::any_of(kNames, [&](std::string_view one) { return one.starts_with(word); });
-}
-
-constexpr size_t kYearDigitsMax = 7;
-
 void take_separator(TimeScanner& from) {
   from.require(from.take('-') || from.take('/') || from.take('.') || from.take(',') || from.next() == ' ');
   from.skip_spaces();
 }
 
-// 26 is 2026, 70 is 1970.
 int64_t read_year(TimeScanner& from) {
   const size_t digits = from.count_digits();
   const int64_t year = from.number(1, kYearDigitsMax);
-  return digits > 2 ? year : year < 70 ? year + 2000 : year + 1900;
+  return digits > 2 ? year : year_with_century(year);
 }
 
 int read_month_word(TimeScanner& from) {

@@ -17,12 +17,19 @@
 #include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/infinity.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/zoned_text.h"
 
 namespace weir::columnar {
 
 struct TimeZone::Rules {
+  // Null if the zone cannot be read. The result lives until the process ends.
+  static const Rules* load(const std::string& file, std::string_view abbreviation = {});
+  // In seconds east of Greenwich. `found` is the zone's state at `instant`.
+  int offset_at(cctz::time_point<cctz::seconds> instant, const cctz::time_zone::absolute_lookup& found) const;
+
   cctz::time_zone zone;
+  std::string_view abbreviation;  // unless it is empty, only the offsets that had this name count
 };
 
 namespace {
@@ -51,6 +58,27 @@ constexpr ZoneAbbreviation kZoneAbbreviations[] = {
     {"JST", 540},  {"KST", 540},  {"MDT", -360}, {"MEST", 120}, {"MESZ", 120}, {"MET", 60},    {"MEZ", 60},    {"MST", -420},
     {"NDT", -150}, {"NST", -210}, {"NZDT", 780}, {"NZST", 720}, {"PDT", -420}, {"PHT", 480},   {"PKT", 300},   {"PST", -480},
     {"SAST", 120}, {"UT", 0},     {"WAT", 60},   {"WET", 0},    {"Z", 0},
+};
+
+// The abbreviations whose offset has changed. They follow a zone.
+struct ChangingAbbreviation {
+  std::string_view name;
+  std::string_view zone;
+  bool is_in_database = false;  // the tz database has the name, and another for daylight saving time
+};
+constexpr ChangingAbbreviation kChangingAbbreviations[] = {
+    {"ART", "America/Argentina/Buenos_Aires"},
+    {"CLT", "America/Santiago"},
+    {"IRKT", "Asia/Irkutsk"},
+    {"KRAT", "Asia/Krasnoyarsk"},
+    {"MSK", "Europe/Moscow", true},
+    {"NOVT", "Asia/Novosibirsk"},
+    {"OMST", "Asia/Omsk"},
+    {"SGT", "Asia/Singapore"},
+    {"VET", "America/Caracas"},
+    {"VLAT", "Asia/Vladivostok"},
+    {"YAKT", "Asia/Yakutsk"},
+    {"YEKT", "Asia/Yekaterinburg"},
 };
 
 bool is_zone_letter(char c) { return (c | 0x20) >= 'a' && (c | 0x20) <= 'z'; }
@@ -112,11 +140,43 @@ ZoneInstant instant_of(TimestampUs moment) { return ZoneInstant(cctz::seconds(de
 
 }  // namespace
 
+const TimeZone::Rules* TimeZone::Rules::load(const std::string& file, std::string_view abbreviation) {
+  static std::mutex mutex;
+  static auto& loaded = *new std::map<std::string, Rules>;  // never destroyed, because other threads may outlive main()
+  const std::scoped_lock lock(mutex);
+  const std::string key = file + std::string(abbreviation);
+  if (const auto known = loaded.find(key); known != loaded.end()) return &known->second;
+  Rules read{.zone = {}, .abbreviation = abbreviation};
+  return cctz::load_time_zone(file, &read.zone) ? &loaded.emplace(key, read).first->second : nullptr;
+}
+
+// As in PostgreSQL, an abbreviation has its latest meaning until then, or else its first.
+int TimeZone::Rules::offset_at(ZoneInstant instant, const cctz::time_zone::absolute_lookup& found) const {
+  if (abbreviation.empty() || found.abbr == abbreviation) return found.offset;
+  constexpr cctz::seconds kSecond(1);
+  cctz::time_zone::civil_transition change;
+  for (ZoneInstant at = instant; zone.prev_transition(at + kSecond, &change);) {
+    at = zone.lookup(change.to).trans - kSecond;
+    if (const auto earlier = zone.lookup(at); earlier.abbr == abbreviation) return earlier.offset;
+  }
+  for (ZoneInstant at = instant; zone.next_transition(at, &change);) {
+    at = zone.lookup(change.to).trans;
+    if (const auto later = zone.lookup(at); later.abbr == abbreviation) return later.offset;
+  }
+  return found.offset;
+}
+
 std::optional<TimeZone> TimeZone::find(std::string_view name) {
   if (name.size() > kZoneNameBytesMax) return std::nullopt;
   const std::string upper = ascii_upper(name);
   const auto* const known = std::ranges::find(kZoneAbbreviations, upper, &ZoneAbbreviation::name);
-  return known != std::end(kZoneAbbreviations) ? fixed(known->east_minutes * 60) : find_setting(name);
+  if (known != std::end(kZoneAbbreviations)) return fixed(known->east_minutes * 60);
+  const auto* const changing = std::ranges::find(kChangingAbbreviations, upper, &ChangingAbbreviation::name);
+  if (changing == std::end(kChangingAbbreviations) || !handles_edge_cases()) return find_setting(name);
+  TimeZone zone;
+  zone.rules_ = Rules::load(std::string(changing->zone), changing->is_in_database ? changing->name : std::string_view());
+  zone.name_ = upper;
+  return zone.rules_ == nullptr ? std::nullopt : std::optional(zone);
 }
 
 std::optional<TimeZone> TimeZone::find_setting(std::string_view name) {
@@ -136,16 +196,8 @@ std::optional<TimeZone> TimeZone::find_setting(std::string_view name) {
     zone.name_ = ascii_upper(name);
     return zone;
   }
-  static std::mutex mutex;
-  static auto& loaded = *new std::map<std::string, Rules>;  // never destroyed, because other threads may outlive main()
-  const std::scoped_lock lock(mutex);
-  auto rules = loaded.find(file->second);
-  if (rules == loaded.end()) {
-    Rules read;
-    if (!cctz::load_time_zone(file->second, &read.zone)) return std::nullopt;
-    rules = loaded.emplace(file->second, read).first;
-  }
-  zone.rules_ = &rules->second;
+  zone.rules_ = Rules::load(file->second);
+  if (zone.rules_ == nullptr) return std::nullopt;
   zone.name_ = file->second;
   return zone;
 }
@@ -170,7 +222,7 @@ ZonePeriod TimeZone::period_at(TimestampUs moment) const {
   const cctz::time_zone::absolute_lookup found = rules_->zone.lookup(instant);
   ZonePeriod period{.begin = INT64_MIN,
                     .end = kListedTransitionsEnd,
-                    .offset_us = found.offset * kSecondUs,
+                    .offset_us = rules_->offset_at(instant, found) * kSecondUs,
                     .is_daylight_saving = found.is_dst};
   if (moment >= kListedTransitionsEnd) {
     period.begin = moment - moment % kSecondUs;
@@ -192,8 +244,9 @@ std::string TimeZone::abbreviation_at(TimestampUs moment) const {
 }
 
 int64_t TimeZone::to_local(TimestampUs moment) const {
-  return ZoneConverter::saturating_sum(
-      moment, rules_ == nullptr ? offset_us_ : rules_->zone.lookup(instant_of(moment)).offset * kSecondUs);
+  if (rules_ == nullptr) return ZoneConverter::saturating_sum(moment, offset_us_);
+  const ZoneInstant instant = instant_of(moment);
+  return ZoneConverter::saturating_sum(moment, rules_->offset_at(instant, rules_->zone.lookup(instant)) * kSecondUs);
 }
 
 TimestampUs TimeZone::to_utc(int64_t local) const {
@@ -202,8 +255,10 @@ TimestampUs TimeZone::to_utc(int64_t local) const {
   const int64_t seconds = detail::floor_divide(local, kSecondUs);
   const cctz::time_zone::civil_lookup found = rules_->zone.lookup(cctz::civil_second() + seconds);
   // In a gap the earlier offset gives the later moment, and in an overlap the later offset does.
-  const int64_t moment_seconds = std::max(found.pre, found.post).time_since_epoch().count();
-  return ZoneConverter::saturating_sum(local, (moment_seconds - seconds) * kSecondUs);
+  const ZoneInstant instant = std::max(found.pre, found.post);
+  const int64_t offset = rules_->abbreviation.empty() ? seconds - instant.time_since_epoch().count()
+                                                      : rules_->offset_at(instant, rules_->zone.lookup(instant));
+  return ZoneConverter::saturating_sum(local, -offset * kSecondUs);
 }
 
 }  // namespace weir::columnar

@@ -154,7 +154,11 @@ Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr);
 Result<ExprPtr> parse_operand(TokenStream& in, ParseState& state);
 Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state);
 Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr);
+
+// parse_type.cc
 Result<TypeName> parse_type_name(TokenStream& in);
+// If `type` is interval, adds the words and the precision of a following DAY TO SECOND(3) to its parameters.
+Result<void> parse_interval_fields(TokenStream& in, TypeName& type);
 
 // parse_window.cc
 Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseState& state);

@@ -67,10 +67,7 @@ Result<ExprPtr> parse_range_predicate(TokenStream& in, ParseState& state, ExprPt
     WEIR_CHECK(in.expect_list_end());
     return finish_expr(in, std::move(expr));
   }
-  if (in.is_at("symmetric"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "BETWEEN SYMMETRIC is not supported",
-                       "put the lower bound first");
-  if (expr->kind == Expr::Kind::kBetween) in.take_words("asymmetric");
+  if (expr->kind == Expr::Kind::kBetween && !in.take_words("asymmetric")) expr->has_last = in.take_words("symmetric");
   WEIR_TRY(ExprPtr second, parse_expression(in, state, kOperatorLevel));
   expr->operands.push_back(std::move(second));
   if (expr->kind == Expr::Kind::kBetween ? in.is_at("and") : in.is_at("escape")) {

@@ -13,14 +13,6 @@ namespace weir::sql {
 
 namespace {
 
-bool is_unit(const Token& token) {
-  constexpr std::string_view kUnits[] = {"year", "month", "day", "hour", "minute", "second"};
-  for (const std::string_view unit : kUnits) {
-    if (token.is_word(unit)) return true;
-  }
-  return false;
-}
-
 // Accepts only the collations that sort by bytes, as Weir always does.
 Result<void> parse_collation(TokenStream& in) {
   const Token& first = in.take();
@@ -233,6 +225,23 @@ Result<void> parse_call_suffix(TokenStream& in, ParseState& state, Expr& expr) {
   return {};
 }
 
+// value, VARIADIC array, name => value, or name := value.
+Result<ExprPtr> parse_call_argument(TokenStream& in, ParseState& state) {
+  const Token& first = in.peek();
+  const bool is_name = first.kind == TokenKind::kName || first.kind == TokenKind::kQuotedName;
+  ExprPtr expr = make_expr(Expr::Kind::kPrefix, first.at);
+  if (in.is_at("variadic")) {
+    expr->words = {identifier_of(in.take())};
+  } else if (is_name && (in.peek(1).is_symbol("=>") || in.peek(1).is_symbol(":="))) {
+    expr->words = {{"=>", first.at}, identifier_of(first)};
+    in.skip(2);
+  } else {
+    return parse_expression(in, state);
+  }
+  WEIR_TRY(expr->operands.emplace_back(), parse_expression(in, state));
+  return finish_expr(in, std::move(expr));
+}
+
 Result<ExprPtr> parse_call(TokenStream& in, ParseState& state) {
   const Token& name = in.peek();
   if (name.is_word("extract") || name.is_word("substring") || name.is_word("position") || name.is_word("trim") ||
@@ -247,7 +256,7 @@ Result<ExprPtr> parse_call(TokenStream& in, ParseState& state) {
     expr->is_distinct = in.take_words("distinct");
     if (!expr->is_distinct) in.take_words("all");
     do {
-      WEIR_TRY(ExprPtr argument, parse_expression(in, state));
+      WEIR_TRY(ExprPtr argument, parse_call_argument(in, state));
       expr->operands.push_back(std::move(argument));
     } while (in.take_symbol(","));
     if (in.take_words("order")) WEIR_CHECK(parse_order_by(in, state, expr->order));
@@ -292,9 +301,7 @@ Result<ExprPtr> parse_cast(TokenStream& in, ParseState& state) {
   expr->operands.push_back(std::move(value));
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(expr->type, parse_type_name(in));
-  // The printed form of INTERVAL '1' HOUR.
-  const bool is_literal = !expr->is_try_cast() && expr->operands[0]->kind == Expr::Kind::kString && !expr->type.is_array;
-  if (is_literal && expr->type.name == "interval" && is_unit(in.peek())) expr->type.parameters.push_back(in.take().text);
+  if (!expr->is_try_cast()) WEIR_CHECK(parse_interval_fields(in, expr->type));
   WEIR_CHECK(in.expect_symbol(")"));
   return finish_expr(in, std::move(expr));
 }
@@ -303,9 +310,13 @@ bool is_at_typed_literal(const TokenStream& in) {
   const Token& first = in.peek();
   if (first.kind != TokenKind::kName || columnar::keyword_category(first.text) == columnar::KeywordCategory::kReserved)
     return false;
-  const Token& next = in.peek(1);
-  return next.kind == TokenKind::kString || (first.text == "timestamp" && (next.is_word("with") || next.is_word("without"))) ||
-         (first.text == "time" && (next.is_word("with") || next.is_word("without")) && in.peek(2).is_word("time")) ||
+  const bool has_modifier = columnar::find_type_kind(first.text) && in.peek(1).is_symbol("(") &&
+                            in.peek(2).kind == TokenKind::kNumber && in.peek(3).is_symbol(")");  // char(5) 'a'
+  const size_t after = has_modifier ? 4 : 1;
+  const Token& next = in.peek(after);
+  const bool has_zone = next.is_word("with") || next.is_word("without");
+  return next.kind == TokenKind::kString || (first.text == "timestamp" && has_zone) ||
+         (first.text == "time" && has_zone && in.peek(after + 1).is_word("time")) ||
          (first.text == "double" && next.is_word("precision"));
 }
 
@@ -314,10 +325,11 @@ Result<ExprPtr> parse_typed_literal(TokenStream& in) {
   ExprPtr expr = make_expr(Expr::Kind::kCast, in.peek().at);
   expr->words.push_back(identifier_of(in.peek()));
   WEIR_TRY(expr->type, parse_type_name(in));
+  expr->has_last = !expr->type.parameters.empty();
   if (in.peek().kind != TokenKind::kString) return in.unexpected("the value in single quotes");
   WEIR_TRY(ExprPtr value, parse_literal(in));
   expr->operands.push_back(std::move(value));
-  if (expr->type.name == "interval" && is_unit(in.peek())) expr->type.parameters.push_back(in.take().text);
+  WEIR_CHECK(parse_interval_fields(in, expr->type));
   return finish_expr(in, std::move(expr));
 }
 
@@ -361,6 +373,9 @@ Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr)
       ExprPtr cast = make_expr(Expr::Kind::kCast, expr->at);
       cast->words.push_back(identifier_of(in.take()));
       WEIR_TRY(cast->type, parse_type_name(in));
+      const size_t parameters = cast->type.parameters.size();
+      WEIR_CHECK(parse_interval_fields(in, cast->type));
+      cast->has_last = cast->type.parameters.size() > parameters;
       cast->operands.push_back(std::move(expr));
       WEIR_TRY(expr, finish_expr(in, std::move(cast)));
     } else if (in.is_at_symbol("[")) {
@@ -439,42 +454,6 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
         "remove the comma");
   }
   return in.unexpected("an expression");
-}
-
-Result<TypeName> parse_type_name(TokenStream& in) {
-  TypeName type;
-  if (in.is_at("pg_catalog") && in.peek(1).is_symbol(".")) in.skip(2);
-  const Token& first = in.peek();
-  if (first.kind != TokenKind::kName && first.kind != TokenKind::kQuotedName) return in.unexpected("a type");
-  if (first.kind == TokenKind::kName && columnar::keyword_category(first.text) == columnar::KeywordCategory::kReserved)
-    return in.unexpected("a type");
-  type.name = in.take().text;
-  if (type.name == "double" && in.take_words("precision")) type.name = "double precision";
-  if ((type.name == "character" || type.name == "char") && in.take_words("varying")) type.name = "character varying";
-  if (in.take_symbol("(")) {
-    do {
-      if (in.peek().kind != TokenKind::kNumber) return in.unexpected("a number");
-      type.parameters.push_back(in.take().text);
-    } while (in.take_symbol(","));
-    WEIR_CHECK(in.expect_list_end());
-  }
-  if (type.name == "timestamp" || type.name == "time") {
-    if (in.take_words("with time zone"))
-      type.name += " with time zone";
-    else if (in.take_words("without time zone"))
-      type.name += " without time zone";
-  }
-  while (in.take_symbol("[")) {
-    if (type.is_array)
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "multidimensional arrays are not supported",
-                         "use jsonb for nested arrays");
-    if (in.peek().kind == TokenKind::kNumber) in.take();  // the length is ignored, as in PostgreSQL
-    if (!in.take_symbol("]")) return in.unexpected("\"]\"");
-    type.is_array = true;
-  }
-  type.is_array = in.take_words("array") || type.is_array;
-  type.at = in.since(first.at);
-  return type;
 }
 
 }  // namespace weir::sql

@@ -9,10 +9,17 @@
 namespace weir::sql {
 namespace {
 
+// Whether `name` is among the relations that are joined by inner joins.
+bool joins_relation(const Relation& from, std::string_view name) {
+  const Relation* rest = &from;
+  for (; rest->join != nullptr && rest->join->kind == JoinKind::kInner; rest = &rest->join->left) {
+    if (rest->join->right.name.text == name) return true;
+  }
+  return rest->name.text == name;
+}
+
 Result<void> parse_with_clause(TokenStream& in, ParseState& state, std::vector<NamedQuery>& with) {
-  if (in.is_at("recursive"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "WITH RECURSIVE is not supported",
-                       "a query cannot refer to itself");
+  const std::optional<Span> recursive_at = in.is_at("recursive") ? std::optional(in.take().at) : std::nullopt;
   do {
     NamedQuery one;
     WEIR_TRY(one.name, in.expect_name("a query name"));
@@ -20,9 +27,21 @@ Result<void> parse_with_clause(TokenStream& in, ParseState& state, std::vector<N
     WEIR_CHECK(in.expect_words("as"));
     if (!in.take_words("materialized")) in.take_words("not materialized");
     if (!in.is_at_symbol("(")) return in.unexpected("(SELECT ...)");
+    if (recursive_at) state.with_names.push_back(one.name.text);
     WEIR_TRY(Select inner, parse_subquery(in, state));
     one.query = std::make_unique<Select>(std::move(inner));
-    state.with_names.push_back(one.name.text);
+    if (recursive_at) {  // only for QueryPlanner::plan_recursion()
+      std::vector<SetPart> parts = std::move(one.query->parts);
+      if (state.is_stored_query || parts.size() != 2 || parts[1].operation != SetOperation::kUnion || !one.query->with.empty() ||
+          !joins_relation(parts[1].query->from, one.name.text)) {
+        return in.text().error_at(*recursive_at, SqlState::kFeatureNotSupported, "WITH RECURSIVE is not supported",
+                                  "a query cannot refer to itself");
+      }
+      one.query = std::move(parts[0].query);
+      one.recursive_at = recursive_at;
+    } else {
+      state.with_names.push_back(one.name.text);
+    }
     with.push_back(std::move(one));
   } while (in.take_symbol(","));
   return {};
@@ -230,8 +249,14 @@ Result<void> parse_order_by(TokenStream& in, ParseState& state, std::vector<Orde
   do {
     OrderItem item;
     WEIR_TRY(item.value, parse_expression(in, state));
-    item.is_descending = in.take_words("desc");
-    if (!item.is_descending) in.take_words("asc");
+    // No planner rule covers USING, so nothing that is stored may have it.
+    if (!state.is_stored_query && state.variables == nullptr && in.take_words("using")) {
+      item.is_descending = in.take_symbol(">");
+      if (!item.is_descending && !in.take_symbol("<")) return in.unexpected("< or >");
+    } else {
+      item.is_descending = in.take_words("desc");
+      if (!item.is_descending) in.take_words("asc");
+    }
     if (in.take_words("nulls")) {
       item.has_nulls_first = in.is_at("first");
       if (!in.take_words("first") && !in.take_words("last")) return in.unexpected("FIRST or LAST");

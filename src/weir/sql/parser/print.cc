@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/keywords.h"
+#include "weir/sql/parser/interval_modifiers.h"
 
 namespace weir::sql {
 
@@ -32,7 +33,11 @@ std::string print_list(const std::vector<ExprPtr>& exprs, size_t from = 0) {
 
 std::string print_type(const TypeName& type) {
   const std::string parameters = type.parameters.empty() ? "" : fmt::format("({})", fmt::join(type.parameters, ", "));
-  if (type.name == "interval") return type.parameters.empty() ? "interval" : "interval " + type.parameters[0];
+  if (type.name == "interval") {
+    const auto [first, last, precision] = interval_modifiers_of(type);
+    return fmt::format("interval{}{}{}", first == last ? "" : fmt::format(" {} to", first),
+                       last.empty() ? "" : fmt::format(" {}", last), precision.empty() ? "" : fmt::format("({})", precision));
+  }
   if (type.name.starts_with("time")) {  // timestamp(3) with time zone
     const size_t word = std::min(type.name.find(' '), type.name.size());
     return type.name.substr(0, word) + parameters + type.name.substr(word);
@@ -151,7 +156,8 @@ std::string print_range(const Expr& expr) {
   if (expr.kind == Expr::Kind::kIn) return fmt::format("({} {}IN ({}))", value, negation, print_list(expr.operands, 1));
   const std::string second = print(*expr.operands[1]);
   if (expr.kind == Expr::Kind::kBetween)
-    return fmt::format("({} {}BETWEEN {} AND {})", value, negation, second, print(*expr.operands[2]));
+    return fmt::format("({} {}BETWEEN {}{} AND {})", value, negation, expr.has_last ? "SYMMETRIC " : "", second,
+                       print(*expr.operands[2]));
   const std::string escape = expr.operands.size() > 2 ? " ESCAPE " + print(*expr.operands[2]) : "";
   return fmt::format("({} {}{} {}{})", value, negation, expr.words[0].text, second, escape);
 }
@@ -193,7 +199,10 @@ std::string print(const Expr& expr) {
     case Kind::kInfix:
     case Kind::kAnd:
     case Kind::kOr: return print_infix(expr);
-    case Kind::kPrefix: return fmt::format("({} {})", expr.words[0].text, print(*expr.operands[0]));
+    case Kind::kPrefix:
+      if (expr.words[0].text == "variadic") return "VARIADIC " + print(*expr.operands[0]);
+      if (expr.words[0].text == "=>") return print_name(expr.words[1].text) + " => " + print(*expr.operands[0]);
+      return fmt::format("({} {})", expr.words[0].text, print(*expr.operands[0]));
     case Kind::kNot: return fmt::format("(NOT {})", print(*expr.operands[0]));
     case Kind::kIs:
       return fmt::format("({} IS {}{})", print(*expr.operands[0]), expr.is_negated ? "NOT " : "", expr.words[0].text);

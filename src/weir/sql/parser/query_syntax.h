@@ -58,16 +58,16 @@ struct Expr {
     kNumber,     // words[0]
     kString,     // words[0]
     kParameter,  // words[0]: its number
-    kCast,       // operands[0] as `type`
+    kCast,       // operands[0] as `type`; has_last for a form of its modifiers that is new in planner version 7
     kInfix,      // operands joined by the operators in `words`, left-associative
-    kPrefix,     // words[0] before operands[0]
+    kPrefix,     // words[0] before operands[0]; for an argument, "variadic", or "=>" and a name
     kAnd,
     kOr,
     kNot,
     kIs,            // words[0]: null, true, false, unknown
     kDistinct,      // IS DISTINCT FROM
     kLike,          // words[0]: like, ilike, similar; operands: value, pattern, optional escape character
-    kBetween,       // value, low, high
+    kBetween,       // value, low, high; has_last for SYMMETRIC
     kIn,            // value, then the list
     kCase,          // operands: the test value if has_test_value(), then WHEN/THEN pairs, then the ELSE result if has_last
     kCall,          // words: the function name
@@ -176,6 +176,7 @@ struct NamedQuery {
   Identifier name;
   std::vector<Identifier> column_names;
   std::unique_ptr<Select> query;
+  std::optional<Span> recursive_at = {};  // the keyword RECURSIVE; `query` is then the non-recursive term
 };
 
 enum class SetOperation : uint8_t { kUnion, kIntersect, kExcept };

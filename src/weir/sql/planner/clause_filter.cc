@@ -145,7 +145,7 @@ std::vector<size_t> ClausePlanner::input_columns() const {
     for (const ExpressionPtr& expression : *expressions) expression->collect_columns(columns);
   }
   for (const Subquery& subquery : subqueries_) {
-    if (subquery.left != nullptr) subquery.left->collect_columns(columns);
+    for (const ExpressionPtr& value : subquery.left) value->collect_columns(columns);
     for (const OuterReferences::Column& column : subquery.outer.columns) column.value->collect_columns(columns);
   }
   return columns;

@@ -108,8 +108,10 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
                     .slot = std::make_shared<ExpressionPtr>()};
   WEIR_TRY(subquery.query, planner_.plan_subquery(*expr.query, binder, subquery.outer, expr.kind == Expr::Kind::kArrayQuery));
   if (subquery.outer.domain != nullptr) subquery.domain = subquery.outer.domain->name;
-  if (expr.kind != Expr::Kind::kExists && subquery.query.visible != 1) {
-    return text.error_at(expr.at, SqlState::kSyntaxError, "subquery must return only one column",
+  const bool has_row = !expr.operands.empty() && expr.operands[0]->kind == Expr::Kind::kRow;
+  if (expr.kind != Expr::Kind::kExists && subquery.query.visible != (has_row ? expr.operands[0]->operands.size() : 1)) {
+    return text.error_at(expr.at, SqlState::kSyntaxError,
+                         has_row ? "subquery must return as many columns as the row has" : "subquery must return only one column",
                          fmt::format("number of columns: {}", subquery.query.visible));
   }
   // EXISTS (SELECT FROM ...) has no column.
@@ -122,7 +124,8 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
                            "use jsonb for nested arrays");
     subquery.type = columnar::array_of(column.kind);
   }
-  if (subquery.kind == Expr::Kind::kInQuery) WEIR_CHECK(bind_in(expr, binder, subquery));
+  for (size_t i = 0; subquery.kind == Expr::Kind::kInQuery && i < subquery.query.visible; ++i)
+    WEIR_CHECK(bind_in(expr, binder, subquery));
   ExpressionPtr value =
       placeholder(subquery.type, fmt::format("query {}", planner_.generate_column_name("value")), subquery.slot);
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
@@ -137,10 +140,12 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   return columnar::make_call("not", {std::move(value)});
 }
 
-// Casts both sides as the = operator would.
+// Binds the next column of the subquery and its left operand. Casts both as the = operator would.
 Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const {
   const size_t later_steps = windows_.size() + set_returning_calls_.size();
-  WEIR_TRY(ExpressionPtr value, binder.bind_operand(*expr.operands[0]));
+  const size_t column = subquery.left.size();
+  const Expr& left = *expr.operands[0];
+  WEIR_TRY(ExpressionPtr value, binder.bind_operand(left.kind == Expr::Kind::kRow ? *left.operands[column] : left));
   if (windows_.size() + set_returning_calls_.size() != later_steps) {  // they are computed after the subqueries
     return planner_.text().error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported,
                                     "window functions and set-returning functions are not supported before IN (SELECT ...)",
@@ -148,14 +153,14 @@ Result<void> ClausePlanner::bind_in(const Expr& expr, Binder& binder, Subquery& 
   }
   const columnar::Schema& schema = *subquery.query.plan->schema;
   if (value->type().kind == TypeKind::kUnknown) {
-    WEIR_TRY(value, columnar::make_cast(std::move(value), columnar::without_modifiers(schema.fields[0].type)));
+    WEIR_TRY(value, columnar::make_cast(std::move(value), columnar::without_modifiers(schema.fields[column].type)));
   }
   const auto as_left = columnar::make_column(0, value->type(), "the value");
-  const Result<ExpressionPtr> equal = columnar::make_call("=", {as_left, column_of(schema, 0)});
+  const Result<ExpressionPtr> equal = columnar::make_call("=", {as_left, column_of(schema, column)});
   if (!equal) return planner_.text().error_at(expr.words.empty() ? expr.at : expr.words[0].at, equal.error());
   const std::span<const ExpressionPtr> sides = (*equal)->operands();
-  subquery.left = sides[0]->substitute({std::move(value)});
-  subquery.right = sides[1];
+  subquery.left.push_back(sides[0]->substitute({std::move(value)}));
+  subquery.right.push_back(sides[1]);
   return {};
 }
 

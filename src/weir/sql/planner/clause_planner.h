@@ -76,8 +76,9 @@ class ClausePlanner final : public BindContext {
     Query query;
     OuterReferences outer;
     std::string domain;  // if correlated, the plan leaf that supplies the distinct outer values
-    ExpressionPtr left;  // for `left IN (SELECT right ...)`, both cast to a common type
-    ExpressionPtr right;
+    // For `left IN (SELECT right ...)`, both cast to a common type. Only a condition can have several.
+    std::vector<ExpressionPtr> left;
+    std::vector<ExpressionPtr> right;
     columnar::Type type;  // the result type
     Slot slot;
     bool needs_only_bounds = false;  // of an array: its least and greatest element, and whether one is NULL

@@ -174,7 +174,7 @@ bool ClausePlanner::apply_to_sides(PlanPtr& left, PlanPtr& right, std::vector<Ex
   std::vector<bool> is_on_left;
   for (Subquery& subquery : subqueries_) {
     std::vector<size_t> read;
-    if (subquery.left != nullptr) subquery.left->collect_columns(read);
+    for (const ExpressionPtr& value : subquery.left) value->collect_columns(read);
     for (const OuterReferences::Column& column : subquery.outer.columns) column.value->collect_columns(read);
     const bool is_left = std::ranges::all_of(read, [&](size_t column) { return column < left_width; });
     if (!is_left && !std::ranges::all_of(read, [&](size_t column) { return column >= left_width && column < by.size(); }))
@@ -198,18 +198,21 @@ bool ClausePlanner::apply_to_sides(PlanPtr& left, PlanPtr& right, std::vector<Ex
 PlanPtr ClausePlanner::attach_in_subquery(PlanPtr plan, Subquery& subquery, const std::vector<JoinKey>& keys,
                                           const std::vector<ExpressionPtr>& by) const {
   const Query& query = subquery.query;
-  const ExpressionPtr value = subquery.left->substitute(by);
+  const ExpressionPtr value = subquery.left[0]->substitute(by);
   std::vector<ExpressionPtr> each = outer_columns_of(query);
   std::vector<std::string> names;
   for (size_t i = 0; i < each.size(); ++i) names.push_back(planner_.generate_column_name("outer"));
   std::vector<std::string> more_names = names;
   const size_t outer_columns = each.size();
   const std::vector<ExpressionPtr> outer_values = each;
-  each.push_back(subquery.right);
-  names.push_back(planner_.generate_column_name("found"));
+  for (const ExpressionPtr& right : subquery.right) {
+    each.push_back(right);
+    names.push_back(planner_.generate_column_name("found"));
+  }
   const PlanPtr values = grouped(query.plan, std::move(each), {}, std::move(names));
   std::vector<JoinKey> value_keys = keys;
-  value_keys.push_back({.left = value, .right = column_of(*values->schema, outer_columns)});
+  for (size_t i = 0; i < subquery.left.size(); ++i)
+    value_keys.push_back({.left = subquery.left[i]->substitute(by), .right = column_of(*values->schema, outer_columns + i)});
   const size_t before = plan->schema->fields.size();
   plan = joined(plan, values, std::move(value_keys), !subquery.is_condition, false);
   if (subquery.is_condition) {  // rows without a match can be dropped
@@ -221,7 +224,8 @@ PlanPtr ClausePlanner::attach_in_subquery(PlanPtr plan, Subquery& subquery, cons
   more_names.push_back(planner_.generate_column_name("rows"));
   more_names.push_back(planner_.generate_column_name("values"));
   for (size_t i = 0; i < outer_columns; ++i) more_names[i] = planner_.generate_column_name("outer");
-  const PlanPtr counts = grouped(query.plan, outer_values, {count_of(nullptr), count_of(subquery.right)}, std::move(more_names));
+  const PlanPtr counts =
+      grouped(query.plan, outer_values, {count_of(nullptr), count_of(subquery.right[0])}, std::move(more_names));
   const size_t between = plan->schema->fields.size();
   plan = joined(plan, counts, keys, true, false);
   const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});

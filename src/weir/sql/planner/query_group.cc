@@ -77,6 +77,9 @@ Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items
   ExpressionPtr key;
   if (item != nullptr && item->expr == nullptr) {
     key = column_of(*scope.schema, item->column);
+    if (item->merged_kind) {
+      WEIR_TRY(key, columnar::make_cast(key, {*item->merged_kind}));
+    }
   } else {
     WEIR_TRY(key, binder.column_value(item != nullptr ? *item->expr : expr));
   }
@@ -158,6 +161,7 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     WEIR_CHECK(add_dependent_key(column_of(*input.scope.schema, column), grouping, sets));
   if (input.sessions && input.sessions->has_bound(group_clause.input_columns()))
     return session_group_error(text_, input.sessions->at);
+  if (rules().has_tool_queries && !input.sessions) grouping.input_context = &group_clause;
   const size_t key_count = grouping.keys.size();
   const bool has_sets = sets.size() > 1;
   const bool is_total = key_count == outer_columns && !has_sets;
@@ -179,7 +183,7 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
       continue;
     }
     if (item.expr == nullptr && rules().has_tool_queries) {
-      WEIR_TRY(columns.emplace_back(), binder.grouped_column(item.column, item.at));
+      WEIR_TRY(columns.emplace_back(), binder.grouped_column(item.column, item.at, item.merged_kind));
       continue;
     }
     Expr star;  // a column expanded from *
@@ -221,6 +225,10 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     const std::vector<ExpressionPtr> own = columns_of(*input.scope.schema);
     plan = group_clause.apply(std::move(plan), own);
     for (ExpressionPtr& key : grouping.keys) key = key->substitute(own);
+    for (columnar::Aggregate& aggregate : grouping.aggregates) {
+      if (aggregate.argument != nullptr) aggregate.argument = aggregate.argument->substitute(own);
+      if (aggregate.filter != nullptr) aggregate.filter = aggregate.filter->substitute(own);
+    }
   }
   WEIR_TRY(PlanPtr group, plan_groups(query, input, std::move(plan), grouping, sets, std::move(names)));
   std::vector<ExpressionPtr> by(before);

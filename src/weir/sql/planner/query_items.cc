@@ -1,6 +1,8 @@
 // Builds the select list, including the hidden items that only ORDER BY and DISTINCT ON use.
 #include <algorithm>
 #include <charconv>
+#include <map>
+#include <variant>
 
 #include <fmt/format.h>
 
@@ -46,7 +48,7 @@ Result<void> QueryPlanner::add_star(const Expr& star, const Scope& scope, std::v
   for (const ScopeColumn& column : scope.columns) {
     const bool is_meant = relation == nullptr ? !column.requires_qualifier : column.relation == *relation;
     if (!is_meant || !(column.is_visible || (star.has_last && column.name == kRowIdColumn))) continue;
-    items.push_back({column.name, nullptr, column.column, star.at});
+    items.push_back({column.name, nullptr, column.column, star.at, {}, column.merged_kind});
     ++found;
   }
   if (relation == nullptr || found > 0) return {};
@@ -76,7 +78,7 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
     return text_.error_at(item.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" specified more than once", item.name),
                           "rename one of them with AS");
   }
-  WEIR_CHECK(add_order(query, items));
+  WEIR_CHECK(add_order(query, scope, items));
   // As in PostgreSQL, the set-returning functions follow a sort that needs none of them, and the DISTINCT ON that it serves.
   const auto is_set = [&](size_t i) { return items.all[i].expr != nullptr && has_set_returning_call(*items.all[i].expr); };
   items.is_distinct_before_sets = rules().has_tool_queries && !items.distinct_on.empty() && !items.order.empty() &&
@@ -88,11 +90,24 @@ Result<QueryPlanner::Items> QueryPlanner::items(const Select& query, const Scope
 }
 
 // Each key is a position in the select list, an output column name or an expression.
-Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
+Result<void> QueryPlanner::add_order(const Select& query, const Scope& scope, Items& items) const {
   constexpr size_t kOrderKeysMax = 10'000;  // each is looked up among the others
   if (text_.budget() != nullptr && query.order.size() + query.distinct_on.size() > kOrderKeysMax) {
     return text_.error_at(query.at, SqlState::kTooManyColumns,
                           fmt::format("ORDER BY and DISTINCT ON can have at most {} keys", kOrderKeysMax));
+  }
+  // Identifies a column whatever its spelling, and any other expression by its text.
+  const auto identity = [&](const Expr& expr) -> std::variant<size_t, std::string> {
+    if (expr.kind != Expr::Kind::kName) return print(expr);
+    const Result<std::optional<size_t>> column = scope.find(text_, expr);
+    if (column && *column) return **column;
+    return print(expr);
+  };
+  std::map<std::variant<size_t, std::string>, size_t> distinct_items;
+  for (size_t i = 0; query.is_distinct && !query.order.empty() && rules().has_tool_queries && i < items.visible; ++i) {
+    const Item& item = items.all[i];
+    if (item.expr == nullptr) distinct_items.emplace(item.column, i);
+    if (item.expr != nullptr) distinct_items.emplace(identity(*item.expr), i);
   }
   const auto place_of = [&](const Expr& expr, std::string_view clause) -> Result<size_t> {
     if (expr.kind == Expr::Kind::kNumber) {
@@ -114,6 +129,7 @@ Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
       if (same != items.all.end()) return static_cast<size_t>(same - items.all.begin());
     }
     if (query.is_distinct) {
+      if (const auto same = distinct_items.find(identity(expr)); same != distinct_items.end()) return same->second;
       return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
                             fmt::format("for SELECT DISTINCT, {} expressions must appear in select list", clause),
                             "add it to the select list");

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/functions/function.h"
 #include "weir/sql/optimizer/common_conjuncts.h"
 #include "weir/sql/optimizer/join_conditions.h"
 #include "weir/sql/planner/clause_planner.h"
@@ -91,12 +92,18 @@ std::vector<ExpressionPtr> for_swapped_sides(std::vector<ExpressionPtr> conditio
   return conditions;
 }
 
+// Whether values of a key can differ and yet match the same row: a view of an earlier version has rows for 1e40 and for 10e39.
+bool may_repeat_in_join(const columnar::Type& type, const PlannerRules& rules) {
+  return rules.compares_json_by_value && (type.kind == columnar::TypeKind::kJsonb || type.element == columnar::TypeKind::kJsonb);
+}
+
 // Sets the key of `both`, the join of `left` and `right`. It is the same in all planner versions (see Query::key), so it ignores
 // the keys of a join that has a condition, or whose keys come from an OR (`has_written_keys` is false).
 void derive_join_key(JoinKind kind, bool has_written_keys, const Query& left, const Query& right, const PlannerRules& rules,
                      Query& both) {
   // If each row of one side has at most one match, the key of that side identifies the joined row.
   const auto is_join_key = [&](size_t column) {
+    if (may_repeat_in_join(right.plan->schema->fields[column].type, rules)) return false;
     return std::ranges::any_of(both.plan->join_keys, [&](const JoinKey& key) { return as_column(*key.right) == column; });
   };
   const bool is_found_by_key = has_written_keys && right.is_keyed && both.plan->kind == PlanNode::Kind::kJoin &&
@@ -118,7 +125,7 @@ void derive_join_key(JoinKind kind, bool has_written_keys, const Query& left, co
 // FULL JOIN ... USING: appends the first value that is not NULL of each pair of `merged` columns. These identify a row if they
 // include the keys of both sides.
 void add_coalesced_columns(const std::vector<std::pair<size_t, size_t>>& merged, const Query& left, const Query& right,
-                           Query& both) {
+                           const PlannerRules& rules, Query& both) {
   const columnar::SchemaPtr schema = both.plan->schema;
   const size_t left_width = left.plan->schema->fields.size();
   std::vector<ExpressionPtr> columns;
@@ -130,7 +137,8 @@ void add_coalesced_columns(const std::vector<std::pair<size_t, size_t>>& merged,
     names.push_back(schema->fields[a].name);
     const columnar::TypeKind first = schema->fields[a].type.kind;
     const columnar::TypeKind second = schema->fields[b].type.kind;
-    if (first == second || (columnar::is_integer(first) && columnar::is_integer(second))) exact.insert({a, b});
+    const bool is_same = first == second && !may_repeat_in_join(schema->fields[a].type, rules);
+    if (is_same || (columnar::is_integer(first) && columnar::is_integer(second))) exact.insert({a, b});
     may_be_null = may_be_null || (!is_primary_key(*left.plan, a) && !is_primary_key(*right.plan, b - left_width));
   }
   both.plan = extended(both.plan, columns, names);
@@ -194,15 +202,19 @@ Result<QueryPlanner::Input> QueryPlanner::join_relation(const Join& join, const 
 // The function may refer to the columns on its left.
 Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, const Input& left, const Relation& from) {
   const bool is_plain = join.kind == JoinKind::kInner || join.kind == JoinKind::kLeft;
-  if (!is_plain || !join.using_columns.empty() || join.is_natural)
-    return text_.error_at(join.at, SqlState::kFeatureNotSupported,
-                          "RIGHT JOIN, FULL JOIN, USING and NATURAL are not supported with a function",
-                          "use FROM relation, function(...)");
+  const bool may_be_lateral = is_plain && join.using_columns.empty() && !join.is_natural;
+  const bool is_simple_left = may_be_lateral && join.condition != nullptr && join.condition->kind == Expr::Kind::kBoolean &&
+                              join.condition->words[0].text == "true";
   // A function without lateral references is an ordinary relation, which can be joined in any order.
-  const bool may_be_alone = join.kind == JoinKind::kInner && outer_ == nullptr;
+  const bool may_be_alone =
+      outer_ == nullptr && ((join.kind == JoinKind::kInner && may_be_lateral) || (rules().has_tool_queries && !is_simple_left));
   Result<Input> alone = may_be_alone ? plan_table_function(from, nullptr) : fail(ErrorCode::kInvalidArgument);
   if (alone) return plan_join_of_inputs(join, left, *alone);
   WEIR_TRY(Input rows, plan_table_function(from, &left, join.kind == JoinKind::kLeft));
+  if (!may_be_lateral)
+    return text_.error_at(join.at, SqlState::kFeatureNotSupported,
+                          "RIGHT JOIN, FULL JOIN, USING and NATURAL are not supported with a lateral function",
+                          "use FROM relation, function(...)");
   if (join.condition == nullptr) return rows;
   Result<std::vector<ExpressionPtr>> bound = Binder(text_, rows.scope, "ON").conditions(*join.condition);
   if (!bound && outer_ != nullptr && is_undefined_name(bound.error())) {
@@ -216,8 +228,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, c
   const bool is_always =
       known != nullptr && (!rules().checks_function_join_constant || (!known->is_null() && std::get<bool>(known->datum)));
   if (join.kind == JoinKind::kLeft && !is_always)
-    return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "LEFT JOIN with a function supports only ON true",
-                          "move the condition to WHERE");
+    return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported,
+                          "LEFT JOIN with a lateral function supports only ON true",
+                          "use LEFT JOIN LATERAL (SELECT * FROM function(...)) AS name ON condition");
   WEIR_CHECK(check_plan(text_, join.at, *rows.query.plan, conditions));
   rows.query.plan = filtered(rows.query.plan, conditions);
   return rows;
@@ -287,7 +300,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
     derive_join_key(join.kind, !bound.is_factored, left.query, right.query, rules(), both.query);
   }
   if (join.kind == JoinKind::kFull && !bound.merged.empty())
-    add_coalesced_columns(bound.merged, left.query, right.query, both.query);
+    add_coalesced_columns(bound.merged, left.query, right.query, rules(), both.query);
   both.scope = std::move(bound.scope);
   both.scope.schema = both.query.plan->schema;
   if (!bound.is_filter) return both;
@@ -402,17 +415,29 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
     if (!equal) return text_.error_at(name.at, equal.error());
     both.conditions.push_back(std::move(*equal));
     size_t place = join.kind == JoinKind::kRight ? other : a;
+    columnar::TypeKind kind = both.scope.schema->fields[place].type.kind;
     if (join.kind == JoinKind::kFull) {  // see add_coalesced_columns()
       const Result<ExpressionPtr> either =
           columnar::make_call("coalesce", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
       if (!either) return text_.error_at(name.at, either.error());
       place = both.scope.schema->fields.size() + both.merged.size();
+      kind = (*either)->type().kind;
+    }
+    const columnar::TypeKind other_kind = both.scope.schema->fields[other].type.kind;
+    std::optional<columnar::TypeKind> wider;
+    for (const columnar::TypeKind side : {left.scope.merged_kind(expr).value_or(both.scope.schema->fields[a].type.kind),
+                                          right.scope.merged_kind(expr).value_or(other_kind)}) {
+      if (rules().has_tool_queries && columnar::is_implicitly_castable(wider.value_or(kind), side)) wider = side;
+    }
+    if (join.kind == JoinKind::kInner && wider == other_kind && other_kind == columnar::TypeKind::kNumeric) {
+      place = other;  // as in PostgreSQL, which shows its scale
+      wider.reset();
     }
     both.merged.emplace_back(a, other);
     for (ScopeColumn& column : both.scope.columns) {
       if (column.column == a || column.column == other) column.requires_qualifier = true;
     }
-    merged.push_back({.relation = "", .name = name.text, .column = place});
+    merged.push_back({.relation = "", .name = name.text, .column = place, .merged_kind = wider});
   }
   both.scope.columns.insert(both.scope.columns.begin(), merged.begin(), merged.end());
   return {};

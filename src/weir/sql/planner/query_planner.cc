@@ -142,12 +142,18 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
       break;
     }
     Result<Query> planned = plan_select(*named.query, QueryRole::kNested);
+    if (planned && named.recursive_at) {
+      const Result<PlanPtr> plan = plan_recursion(*named.recursive_at, planned->plan);
+      if (plan) planned->plan = *plan;
+      if (!plan) planned = fail(plan.error());
+    }
     if (!planned) {
       done = fail(planned.error());
       break;
     }
     Input input{.query = std::move(*planned), .scope = {}};
     input.scope = Scope::of(name, input.query.plan->schema, input.query.visible);
+    set_catalog_types(input.scope, input.query);
     Relation columns;
     columns.name = named.name;
     for (const Identifier& column : named.column_names) columns.column_names.push_back(column);
@@ -238,6 +244,7 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
   WEIR_TRY(Query planned, is_grouped ? plan_grouped_query(query, from, selected, target_types)
                                      : plan_ungrouped_query(from, selected, target_types));
   planned.has_view_order = has_view_order;
+  planned.catalog_types = catalog_types_of(selected, from.scope);
   return apply_distinct_and_limit(query, role, std::move(planned), selected);
 }
 
@@ -280,6 +287,8 @@ Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items
     if (names.size() <= items.visible) result.names.push_back(item.name);
     if (item.expr == nullptr) {
       columns.push_back(column_of(*input.scope.schema, item.column));
+      if (!item.merged_kind) continue;
+      WEIR_TRY(columns.back(), columnar::make_cast(columns.back(), {*item.merged_kind}));
       continue;
     }
     WEIR_TRY(ExpressionPtr column, bind_item(binder, *item.expr, columns.size(), target_types, result));
@@ -301,7 +310,14 @@ Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items
     columns.push_back(column_of(*plan->schema, plan->schema->fields.size() - 1));
     names.push_back(generate_column_name("position"));
   }
-  const std::optional<std::vector<size_t>> key = visible_key(input.query.key, std::span(columns).first(items.visible));
+  std::vector<ExpressionPtr> selected(columns.begin(), columns.begin() + static_cast<ptrdiff_t>(items.visible));
+  for (size_t i = 0; i < selected.size(); ++i) {  // a column of USING remains a key in a wider type that does not round
+    const Expr* const expr = items.all[i].expr;
+    const bool is_name = expr != nullptr && expr->kind == Expr::Kind::kName;
+    const std::optional<columnar::TypeKind> kind = is_name ? input.scope.merged_kind(*expr) : items.all[i].merged_kind;
+    if (kind && !columnar::is_float(*kind)) selected[i] = ExpressionPtr(selected[i]->operands()[0]);
+  }
+  const std::optional<std::vector<size_t>> key = visible_key(input.query.key, selected);
   result.is_keyed = input.query.is_keyed && key && clause_planner.is_empty();
   if (result.is_keyed) result.key = *key;
   result.has_ambiguous_null_key = result.is_keyed && input.query.has_ambiguous_null_key;

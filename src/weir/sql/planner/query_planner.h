@@ -32,6 +32,8 @@ struct Query {
   bool has_ambiguous_null_key = false;  // a FULL JOIN may give two rows whose key columns are all NULL
   bool has_view_order = false;          // `order` is inherited, and passes to the queries that read this one
   PlanPtr ordered_plan = {};            // see Object::ordered_plan
+  // Per visible column; empty unless the query reads pg_catalog.
+  std::vector<CatalogType> catalog_types = {};
 };
 
 // The columns of the enclosing query that a correlated subquery refers to.
@@ -98,7 +100,8 @@ class QueryPlanner {
     const Expr* expr = nullptr;  // null for input column `column`, expanded from *
     size_t column = 0;
     Span at;
-    std::optional<size_t> key = {};  // the GROUP BY key that refers to this item
+    std::optional<size_t> key = {};                      // the GROUP BY key that refers to this item
+    std::optional<columnar::TypeKind> merged_kind = {};  // of `column`; see ScopeColumn
   };
   // The select list: the visible items, then the hidden ones.
   struct Items {
@@ -148,10 +151,13 @@ class QueryPlanner {
   // query_items.cc
   Result<Items> items(const Select& query, const Scope& scope, QueryRole role);
   Result<void> add_star(const Expr& star, const Scope& scope, std::vector<Item>& items) const;
-  Result<void> add_order(const Select& query, Items& items) const;
+  Result<void> add_order(const Select& query, const Scope& scope, Items& items) const;
   void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
   // Passes DISTINCT ON to the planner of the select list, if it must apply it. `columns` are the bound items.
   static void pass_distinct_on(const Items& items, const std::vector<ExpressionPtr>& columns, ClausePlanner& clause);
+  // query_catalog.cc
+  std::vector<CatalogType> catalog_types_of(const Items& items, const Scope& scope) const;
+  Result<PlanPtr> plan_recursion(Span at, const PlanPtr& start) const;
   // query_order.cc
   PositionUse position_use_of(const Select& query, QueryRole role) const;
   // Gives the scope of `from` the order of its only relation. Returns whether the result of `query` has that order too.
@@ -220,6 +226,12 @@ class QueryPlanner {
 // closed window.
 std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog);
 bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog);
+
+// `scope` has the columns of the object or the query.
+void set_catalog_types(Scope& scope, const Object& object);
+void set_catalog_types(Scope& scope, const Query& query);
+// Marks the columns of a finished plan for clients; see pg_catalog/result_aliases.h.
+Result<PlanPtr> with_catalog_types(PlanPtr plan, const std::vector<CatalogType>& types);
 
 // `order` is that of the last relation of the scope, which begins at `first_column`.
 void set_scope_order(Scope& scope, const std::vector<ResultOrder>& order, size_t first_column);

@@ -22,6 +22,10 @@ std::string_view keyword_of(SetOperation operation) {
   return operation == SetOperation::kUnion ? "UNION" : operation == SetOperation::kExcept ? "EXCEPT" : "INTERSECT";
 }
 
+bool has_column_or_subquery(const ExprPtr& expr) {
+  return expr->kind == Expr::Kind::kName || expr->query != nullptr || std::ranges::any_of(expr->operands, has_column_or_subquery);
+}
+
 PlanPtr distinct(PlanPtr plan) {
   const columnar::SchemaPtr schema = plan->schema;
   return grouped(std::move(plan), columns_of(*schema), {}, names_of_fields(*schema));
@@ -149,7 +153,12 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
 
 // VALUES: builds one array per column and unnests them together.
 Result<Query> QueryPlanner::plan_values(const Select& query) {
-  const Scope no_columns = Scope::empty();
+  const auto is_computed = [](const std::vector<ExprPtr>& row) { return std::ranges::any_of(row, has_column_or_subquery); };
+  const bool has_inputs = rules().has_tool_queries && std::ranges::any_of(query.rows, is_computed);
+  Input source{.query = {.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>())},
+               .scope = Scope::empty()};
+  if (has_inputs) join_outer_domain(source);
+  ClausePlanner clause_planner(*this, has_inputs ? outer_ : nullptr, false, "VALUES");
   const size_t count = query.rows.front().size();
   std::vector<ExpressionPtr> arrays;
   std::vector<std::string> names;
@@ -157,9 +166,8 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
   for (size_t column = 0; column < count; ++column) {
     std::vector<ExpressionPtr> values;
     for (const std::vector<ExprPtr>& row : query.rows) {
-      ClausePlanner clause_planner(*this, nullptr, false, "VALUES");  // for catalog functions and casts
-      WEIR_TRY(ExpressionPtr value, Binder(text_, no_columns, "VALUES", nullptr, &clause_planner).value(*row[column]));
-      if (!clause_planner.is_empty())
+      WEIR_TRY(ExpressionPtr value, Binder(text_, source.scope, "VALUES", nullptr, &clause_planner).value(*row[column]));
+      if (!has_inputs && !clause_planner.is_empty())
         return text_.error_at(row[column]->at, SqlState::kFeatureNotSupported, "subqueries are not supported in VALUES",
                               "use SELECT ... UNION SELECT ...");
       values.push_back(std::move(value));
@@ -185,20 +193,31 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
     arrays.push_back(std::move(*array));
     names.push_back(fmt::format("column{}", column + 1));
   }
-  const PlanPtr one = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
+  PlanPtr rows = source.query.plan;
+  if (!clause_planner.is_empty()) {
+    const std::vector<ExpressionPtr> by = columns_of(*rows->schema);
+    rows = clause_planner.apply(std::move(rows), by);
+    for (ExpressionPtr& array : arrays) array = array->substitute(by);
+  }
   if (positions_.in_result) names.push_back(generate_column_name("position"));
-  Input input{.query = {.plan = unnested(one, std::move(arrays), names, positions_.in_result, false), .visible = count},
+  Input input{.query = {.plan = unnested(rows, std::move(arrays), names, positions_.in_result, false), .visible = count},
               .scope = {}};
   if (positions_.in_result) input.query.order = {{count, {}}};
-  if (!array_columns.empty()) {
+  if (!array_columns.empty() || has_inputs) {
     std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
+    columns.erase(columns.begin(), columns.begin() + static_cast<ptrdiff_t>(rows->schema->fields.size()));
     for (const auto& [column, type] : array_columns) {
       WEIR_TRY(columns[column], columnar::make_cast(columns[column], type));
+    }
+    input.query.outer_columns = source.query.outer_columns;
+    for (size_t i = 0; i < input.query.outer_columns; ++i) {
+      columns.push_back(column_of(*input.query.plan->schema, i));
+      names.push_back(generate_column_name("outer"));
     }
     input.query.plan = mapped(std::move(input.query.plan), std::move(columns), names);
   }
   input.scope = Scope::of("", input.query.plan->schema, count);
-  join_outer_domain(input);
+  if (!has_inputs) join_outer_domain(input);
   names.resize(count);
   input.query.names = std::move(names);
   return std::move(input.query);

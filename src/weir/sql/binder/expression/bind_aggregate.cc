@@ -9,6 +9,7 @@
 #include "weir/columnar/expression/volatile.h"
 #include "weir/sql/binder/expression/bind_extended_aggregate.h"
 #include "weir/sql/binder/expression/binder.h"
+#include "weir/sql/binder/expression/call_arguments.h"
 #include "weir/sql/function_tables.h"
 #include "weir/sql/planner/columns.h"
 
@@ -72,6 +73,7 @@ bool Binder::reads_only_outer_columns(std::initializer_list<ExpressionPtr> value
   for (const ExpressionPtr& value : values) {
     if (value != nullptr) value->collect_columns(read);
   }
+  if (in_aggregate_ && std::ranges::count(read, columnar::kDeferredColumn) > 0) read = aggregated_columns_;
   const auto is_outer = [&](size_t column) {
     return std::ranges::any_of(scope_.columns,
                                [&](const ScopeColumn& known) { return known.column == column && known.is_outer; });
@@ -127,6 +129,7 @@ Result<ExpressionPtr> Binder::aggregate(const Expr& expr) {
   WEIR_CHECK(check_aggregate(expr));
   const Identifier& name = expr.words[0];
   in_aggregate_ = true;
+  aggregated_columns_.clear();
   const bool is_composite = std::ranges::find(kCompositeAggregates, name.text) != std::end(kCompositeAggregates);
   Result<ExpressionPtr> result = fail(ErrorCode::kInvalidArgument);
   if (is_composite) {
@@ -417,6 +420,14 @@ Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
   if (wanted == 1) {
     in_aggregate_ = false;  // the fraction is evaluated once per group, so it can read only grouped columns
     WEIR_TRY(ExpressionPtr part, bind(*expr.operands[0]));
+    if (auto results = written_elements(*part); results && !results->empty() && !is_array && has_tool_queries()) {
+      for (ExpressionPtr& one : *results) {  // an array of fractions
+        WEIR_TRY(one, call(expr, name.at, name.text, {arguments[0], one}));
+      }
+      WEIR_TRY(ExpressionPtr array, call(expr, name.at, "array", std::move(*results)));
+      WEIR_TRY(ExpressionPtr has_values, call(expr, name.at, "is not null", {arguments[0]}));
+      return columnar::make_case({{std::move(has_values), std::move(array)}}, nullptr);
+    }
     arguments.push_back(std::move(part));
   }
   WEIR_TRY(ExpressionPtr result, call(expr, name.at, name.text, std::move(arguments)));

@@ -9,8 +9,10 @@
 #include "weir/columnar/expression/parameter.h"
 #include "weir/columnar/expression/try_cast.h"
 #include "weir/sql/binder/expression/binder.h"
+#include "weir/sql/binder/expression/call_arguments.h"
 #include "weir/sql/binder/expression/clock_functions.h"
 #include "weir/sql/binder/expression/function_scope.h"
+#include "weir/sql/binder/expression/interval_cast.h"
 #include "weir/sql/function_tables.h"
 #include "weir/sql/names/search_path.h"
 #include "weir/sql/parser/nearest.h"
@@ -114,7 +116,8 @@ bool returns_set(std::string_view function) {
 }
 
 Result<Type> bind_type(const SourceText& text, const TypeName& name) {
-  const std::optional<TypeKind> kind = columnar::find_type_kind(name.name);
+  const bool is_json = name.name == "json" && FunctionScope::current_rules().has_tool_queries;
+  const std::optional<TypeKind> kind = is_json ? TypeKind::kJsonb : columnar::find_type_kind(name.name);
   if (name.is_array && kind) return columnar::array_of(*kind);
   if (!kind) {
     constexpr std::string_view kNames[] = {"boolean", "smallint", "integer",   "bigint",      "numeric",  "float8",
@@ -178,6 +181,14 @@ Result<ExpressionPtr> Binder::cast(const Expr& expr) {
     if (*cast != nullptr) return cast;
   }
   WEIR_TRY(const Type type, bind_type(text_, expr.type));
+  const IntervalModifiers modifiers = type.kind == TypeKind::kInterval ? interval_modifiers_of(expr.type) : IntervalModifiers();
+  const bool has_fields = !modifiers.last.empty() && (expr.type.parameters.size() > 1 || operand.kind != Expr::Kind::kString);
+  if ((expr.has_last || has_fields) && !has_tool_queries())
+    return text_.error_at(expr.type.at, SqlState::kFeatureNotSupported, "this type modifier is not supported here");
+  if (!is_try && (has_fields || !modifiers.precision.empty()) && has_tool_queries()) {
+    WEIR_TRY(ExpressionPtr value, bind(operand));
+    return locate_error(expr, expr.at, make_interval_cast(std::move(value), modifiers));
+  }
   // INTERVAL '5' MINUTE: the type's parameter is the unit of a bare number.
   const bool has_unit = type.kind == TypeKind::kInterval && !expr.type.parameters.empty() && operand.kind == Expr::Kind::kString;
   if (has_unit && operand.words[0].text.find_first_not_of("+-.0123456789") == std::string::npos) {
@@ -272,14 +283,22 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
   const bool builds_json = name.text.starts_with("json_build_") || name.text.starts_with("jsonb_build_");
   std::vector<ExpressionPtr> arguments;
   for (const ExprPtr& operand : expr.operands) {
-    WEIR_TRY(arguments.emplace_back(), builds_json ? json_operand(*operand) : bind(*operand));
+    const Expr& value = is_marked_argument(*operand) && has_tool_queries() ? *operand->operands[0] : *operand;
+    WEIR_TRY(arguments.emplace_back(), builds_json ? json_operand(value) : bind(value));
   }
+  std::string function = name.text;
+  if (std::ranges::any_of(expr.operands, [](const ExprPtr& operand) { return is_marked_argument(*operand); }))
+    WEIR_CHECK(resolve_marked_arguments(text_, expr, function, arguments));
   if (!expr.has_last || name.text != "overlaps") {  // the operator OVERLAPS is never a user-defined function
     if (Result<ExpressionPtr> scoped = scoped_call(expr, arguments); !scoped || *scoped != nullptr) return scoped;
   }
   if (Result<ExpressionPtr> derived = derived_call(expr, arguments); !derived || *derived != nullptr)
     return locate_error(expr, name.at, std::move(derived));
-  std::string function = name.text;
+  if (name.text == "[]" && arguments.size() == 2 && catalog_type_of(text_, scope_, *expr.operands[0]) == CatalogType::kName) {
+    const ExpressionPtr one = columnar::make_literal({{TypeKind::kInteger}, int64_t{1}});  // its characters count from 0
+    WEIR_TRY(ExpressionPtr position, call(expr, name.at, "+", {arguments[1], one}));
+    return call(expr, name.at, "substr", {arguments[0], std::move(position), one});
+  }
   if (function == "trim" && expr.words.size() > 1) {
     const std::string& side = expr.words[1].text;
     function = side == "leading" ? "ltrim" : side == "trailing" ? "rtrim" : "btrim";
@@ -327,6 +346,7 @@ void list_special_functions(columnar::Signatures& list) {
   list.push_back({.name = "overlaps", .arguments = std::vector(4, TypeKind::kTimestamptz), .result = TypeKind::kBoolean});
   list.push_back({.name = "txid_current", .result = TypeKind::kBigint, .volatility = 's'});
   list.push_back({.name = "random", .result = TypeKind::kFloat8, .volatility = 'v'});
+  list.push_back({.name = "gen_random_uuid", .result = TypeKind::kUuid, .volatility = 'v'});
   list.push_back({.name = "grouping", .arguments = {TypeKind::kUnknown}, .result = TypeKind::kInteger, .is_variadic = true});
 }
 

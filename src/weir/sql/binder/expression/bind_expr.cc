@@ -12,6 +12,7 @@
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/functions/math_v1.h"
 #include "weir/sql/binder/expression/binder.h"
+#include "weir/sql/binder/expression/call_arguments.h"
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/expression/row_fields.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
@@ -152,6 +153,8 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     case Kind::kIs:
     case Kind::kDistinct: break;
   }
+  if (is_marked_argument(expr))
+    return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "this function accepts only positional arguments");
   // The sign belongs to the number: -2147483648 is an integer.
   const Expr* unsigned_part = &expr;
   bool is_negative = false;
@@ -184,8 +187,11 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
 Result<ExpressionPtr> Binder::name(const Expr& expr) {
   WEIR_TRY(const std::optional<size_t> found, scope_.find(text_, expr));
   if (found) {
-    if (!in_aggregate_) ungrouped_.push_back({expr.at, *found});
-    return column_of(*scope_.schema, *found);
+    if (in_aggregate_)
+      aggregated_columns_.push_back(*found);
+    else
+      ungrouped_.push_back({expr.at, *found});
+    return scope_column(*found, scope_.merged_kind(expr));
   }
   if (context_ != nullptr) {
     // An outer column is identified by two words, so a longer path is passed in that form.
@@ -200,11 +206,15 @@ Result<ExpressionPtr> Binder::name(const Expr& expr) {
 }
 
 Result<ExpressionPtr> Binder::subquery(const Expr& expr) {
-  if (!expr.operands.empty() && expr.operands[0]->kind == Expr::Kind::kRow) {
+  const bool is_filter = &expr == condition_ && !expr.is_negated && (clause_ == "WHERE" || clause_ == "HAVING");
+  if (!expr.operands.empty() && expr.operands[0]->kind == Expr::Kind::kRow &&
+      !(is_filter && (expr.words[0].text == "in" || expr.words[0].text == "=") && has_tool_queries())) {
     return text_.error_at(expr.operands[0]->at, SqlState::kFeatureNotSupported,
-                          "row values are not supported before IN (SELECT ...)",
+                          "a row can be compared with a subquery only by IN, as a whole condition of WHERE or HAVING",
                           "use EXISTS (SELECT FROM ... WHERE x = a AND y = b)");
   }
+  if (in_aggregate_ && window_ == nullptr && grouping_ != nullptr && grouping_->input_context != nullptr)
+    return grouping_->input_context->bind_subquery(expr, *this, false);
   if (context_ == nullptr || in_aggregate_) {
     return text_.error_at(expr.at, SqlState::kFeatureNotSupported,
                           fmt::format("subqueries are not supported in {}", in_aggregate_ ? "aggregate function calls" : clause_),
@@ -298,9 +308,17 @@ Result<ExpressionPtr> Binder::quantified(const Expr& expr) {
 Result<ExpressionPtr> Binder::between(const Expr& expr) {
   WEIR_TRY(const std::vector<ExpressionPtr> operands, bind_all(expr.operands));
   const Span at = expr.words[0].at;
-  WEIR_TRY(ExpressionPtr low, call(expr, at, expr.is_negated ? "<" : ">=", {operands[0], operands[1]}));
-  WEIR_TRY(ExpressionPtr high, call(expr, at, expr.is_negated ? ">" : "<=", {operands[0], operands[2]}));
-  return call(expr, at, expr.is_negated ? "or" : "and", {std::move(low), std::move(high)});
+  const auto test = [&](size_t first, size_t last) -> Result<ExpressionPtr> {
+    WEIR_TRY(ExpressionPtr low, call(expr, at, expr.is_negated ? "<" : ">=", {operands[0], operands[first]}));
+    WEIR_TRY(ExpressionPtr high, call(expr, at, expr.is_negated ? ">" : "<=", {operands[0], operands[last]}));
+    return call(expr, at, expr.is_negated ? "or" : "and", {std::move(low), std::move(high)});
+  };
+  if (!expr.has_last) return test(1, 2);
+  if (!has_tool_queries())
+    return text_.error_at(at, SqlState::kFeatureNotSupported, "BETWEEN SYMMETRIC is not supported", "put the lower bound first");
+  WEIR_TRY(ExpressionPtr ascending, test(1, 2));
+  WEIR_TRY(ExpressionPtr descending, test(2, 1));
+  return call(expr, at, expr.is_negated ? "and" : "or", {std::move(ascending), std::move(descending)});
 }
 
 Result<ExpressionPtr> Binder::in(const Expr& expr) {

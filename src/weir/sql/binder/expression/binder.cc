@@ -86,9 +86,17 @@ Result<ExpressionPtr> Binder::value(const Expr& expr) {
   return result;
 }
 
-Result<ExpressionPtr> Binder::grouped_column(size_t column, Span at) {
+Result<ExpressionPtr> Binder::scope_column(size_t column, std::optional<columnar::TypeKind> merged_kind) {
+  ExpressionPtr value = column_of(*scope_.schema, column);
+  if (!merged_kind) return value;
+  if (grouping_ != nullptr && !in_aggregate_) value = match_grouping_key(std::move(value), ungrouped_.size() - 1);
+  return columnar::make_cast(std::move(value), {*merged_kind});
+}
+
+Result<ExpressionPtr> Binder::grouped_column(size_t column, Span at, std::optional<columnar::TypeKind> merged_kind) {
   ungrouped_ = {{at, column}};
-  ExpressionPtr result = match_grouping_key(column_of(*scope_.schema, column), 0);
+  WEIR_TRY(ExpressionPtr result, scope_column(column, merged_kind));
+  result = match_grouping_key(std::move(result), 0);
   WEIR_CHECK(check_grouped(Expr()));
   return result;
 }

@@ -24,6 +24,8 @@ namespace weir::sql {
 
 using columnar::ExpressionPtr;
 
+class BindContext;
+
 // The keys and aggregates of a grouped query. During binding they are numbered after the columns of the scope, keys first.
 struct Grouping {
   std::vector<ExpressionPtr> keys;
@@ -33,6 +35,7 @@ struct Grouping {
   // The columns that the keys determine may be used without an aggregate. If one is, the query is bound again with it as a key.
   std::set<size_t> dependent_columns = {};
   std::set<size_t> used_dependent_columns = {};
+  BindContext* input_context = nullptr;  // for the subqueries in the arguments of aggregates; null rejects them
 
   // Returns false if the key is already present.
   bool add_key(ExpressionPtr key);
@@ -80,7 +83,7 @@ class Binder {
   // Binds an output column. An untyped literal becomes text.
   Result<ExpressionPtr> column_value(const Expr& expr);
   // Binds a column of the scope that * at `at` stands for, in a grouped query.
-  Result<ExpressionPtr> grouped_column(size_t column, Span at);
+  Result<ExpressionPtr> grouped_column(size_t column, Span at, std::optional<columnar::TypeKind> merged_kind);
   // Binds a condition and returns its conjuncts.
   Result<std::vector<ExpressionPtr>> conditions(const Expr& expr);
   // Resolves a column reference to its index.
@@ -167,6 +170,8 @@ class Binder {
   // The time of the statement.
   ExpressionPtr current_time() const;
   ExpressionPtr match_grouping_key(ExpressionPtr result, size_t ungrouped_before);
+  // A column of the scope, after it has been added to `ungrouped_`. See ScopeColumn::merged_kind.
+  Result<ExpressionPtr> scope_column(size_t column, std::optional<columnar::TypeKind> merged_kind);
   Result<void> check_grouped(const Expr& expr) const;
 
   const SourceText& text_;
@@ -178,6 +183,7 @@ class Binder {
   const AggregateWindow* window_ = nullptr;  // during window_aggregate()
   const Expr* condition_ = nullptr;          // the current conjunct; only the rows for which it is true are needed
   std::vector<UngroupedColumn> ungrouped_;
+  std::vector<size_t> aggregated_columns_;  // that the current aggregate reads, also through its subqueries
 };
 
 // Resolves a type name.

@@ -81,6 +81,13 @@ Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& na
   return find_scope_column(*this, text, name);
 }
 
+std::optional<columnar::TypeKind> Scope::merged_kind(const Expr& name) const {
+  const auto found = std::ranges::find_if(columns, [&](const ScopeColumn& column) {
+    return column.merged_kind && !column.requires_qualifier && name.words.size() == 1 && column.name == name.words[0].text;
+  });
+  return found == columns.end() ? std::nullopt : found->merged_kind;
+}
+
 std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr& name) const {
   const Identifier& word = name.words.back();
   const std::vector<std::string_view> known = relations();

@@ -19,6 +19,9 @@ inline constexpr std::string_view kRowMarkerColumn = "?present?";
 // The primary key of a table determines its other columns.
 enum class PrimaryKeyRole : uint8_t { kNone, kKey, kDependent };
 
+// PostgreSQL's types oid, name and name[], which are computed as bigint, text and text[].
+enum class CatalogType : uint8_t { kNone, kOid, kName, kNames };
+
 struct ScopeColumn {
   std::string relation;  // the qualifier; empty if it has none
   std::string name;
@@ -30,6 +33,8 @@ struct ScopeColumn {
   bool is_whole_row = false;        // the result of a function that returns a single column
   bool is_synonym = false;          // PostgreSQL's name for the previous column; the query's other columns take precedence
   PrimaryKeyRole key_role = PrimaryKeyRole::kNone;
+  std::optional<columnar::TypeKind> merged_kind = {};  // of a column of USING, if it is wider than the type in the schema
+  CatalogType catalog_type = CatalogType::kNone;
 };
 
 struct Scope {
@@ -49,10 +54,15 @@ struct Scope {
 
   // Returns nullopt if no column matches. Fails if the name is ambiguous.
   Result<std::optional<size_t>> find(const SourceText& text, const Expr& name) const;
+  // ScopeColumn::merged_kind of a name that `find` has resolved.
+  std::optional<columnar::TypeKind> merged_kind(const Expr& name) const;
   // The error for a name that `find` did not resolve, with a hint.
   std::unexpected<Error> missing_column(const SourceText& text, const Expr& name) const;
   std::vector<std::string_view> relations() const;  // without duplicates
 };
+
+// Recognizes a column, array_agg() of one, and a cast.
+CatalogType catalog_type_of(const SourceText& text, const Scope& scope, const Expr& expr);
 
 // Returns a hint for the unknown name `target`: the most similar of `names`, or a list of `names` if none is similar.
 std::string suggest_names(std::string_view target, std::vector<std::string_view> names);
