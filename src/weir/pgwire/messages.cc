@@ -100,10 +100,12 @@ void MessageWriter::row_description(const columnar::Schema& schema, std::span<co
   end();
 }
 
-void MessageWriter::data_row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats) {
+void MessageWriter::data_row(const columnar::Schema& schema, const columnar::Batch& batch, uint32_t row,
+                             std::span<const Format> formats) {
   begin('D');
   out_.i16(static_cast<int16_t>(batch.columns.size()));
-  for (size_t i = 0; i < batch.columns.size(); ++i) add_cell(out_, *batch.columns[i], row, format_at(formats, i));
+  for (size_t i = 0; i < batch.columns.size(); ++i)
+    add_cell(out_, *batch.columns[i], schema.fields[i].type, row, format_at(formats, i));
   end();
 }
 
@@ -115,11 +117,13 @@ void MessageWriter::begin_copy(bool is_input, bool is_binary, size_t columns) {
   end();
 }
 
-void MessageWriter::copy_binary_row(std::string_view prefix, const columnar::Batch& batch, uint32_t row) {
+void MessageWriter::copy_binary_row(std::string_view prefix, const columnar::Schema& schema, const columnar::Batch& batch,
+                                    uint32_t row) {
   begin('d');
   out_.bytes(as_bytes(prefix));
   out_.i16(static_cast<int16_t>(batch.columns.size()));
-  for (const columnar::ColumnPtr& column : batch.columns) add_cell(out_, *column, row, Format::kBinary);
+  for (size_t i = 0; i < batch.columns.size(); ++i)
+    add_cell(out_, *batch.columns[i], schema.fields[i].type, row, Format::kBinary);
   end();
 }
 

@@ -54,10 +54,10 @@ class MessageWriter {
   // `version` includes both the major and the minor version.
   void negotiate_protocol_version(int32_t version, std::span<const std::string_view> unknown);
   void row_description(const columnar::Schema& schema, std::span<const Format> formats);
-  void data_row(const columnar::Batch& batch, uint32_t row, std::span<const Format> formats);
+  void data_row(const columnar::Schema& schema, const columnar::Batch& batch, uint32_t row, std::span<const Format> formats);
   // CopyInResponse or CopyOutResponse, CopyData and CopyDone.
   void begin_copy(bool is_input, bool is_binary, size_t columns);
-  void copy_binary_row(std::string_view prefix, const columnar::Batch& batch, uint32_t row);
+  void copy_binary_row(std::string_view prefix, const columnar::Schema& schema, const columnar::Batch& batch, uint32_t row);
   void copy_data(std::string_view line);
   void end_copy() { empty_message('c'); }
   void parameter_description(std::span<const Oid> types);

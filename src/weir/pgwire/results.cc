@@ -15,7 +15,7 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
     const bool is_fetch = outcome->tag.starts_with("FETCH");
     const auto format_row = [&] {
       const columnar::TimeZoneScope scope(zone);
-      out_.data_row(rows->batch(), rows->row(), *formats);
+      out_.data_row(rows->columns(), rows->batch(), rows->row(), *formats);
       return Result<void>();
     };
     FairMemory::Reservation row_memory = connection_.new_reservation();

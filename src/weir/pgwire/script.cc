@@ -15,9 +15,9 @@ namespace {
 using sql::Token;
 using sql::TokenKind;
 
-constexpr std::string_view kCommandWords[] = {"set",     "reset",      "begin",    "start",     "commit",
-                                              "end",     "rollback",   "abort",    "savepoint", "release",
-                                              "discard", "deallocate", "unlisten", "listen",    "close"};
+constexpr std::string_view kCommandWords[] = {"set",      "reset",  "begin",     "start",   "commit",  "end",
+                                              "rollback", "abort",  "savepoint", "release", "discard", "deallocate",
+                                              "unlisten", "listen", "close",     "lock"};
 
 // EXPLAIN [(options) | ANALYZE | VERBOSE] EXECUTE
 bool explains_execute(const std::vector<Token>& tokens) {

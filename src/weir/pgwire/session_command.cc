@@ -143,7 +143,21 @@ Result<SessionCommand> parse_discard(TokenReader& tokens) {
   return tokens.unexpected("ALL, PLANS, SEQUENCES or TEMP");
 }
 
+// The weakest mode delays only DDL. An application that asks for another one relies on it.
+Result<SessionCommand> parse_lock(TokenReader& tokens) {
+  tokens.take_keywords("table");
+  do {
+    tokens.take_keywords("only");
+    WEIR_CHECK(tokens.name("a table name"));
+  } while (tokens.take_symbol(".") || tokens.take_symbol(","));
+  if (!tokens.take_keywords("in access share mode"))
+    return tokens.reject(SqlState::kFeatureNotSupported, "table locks are not supported", "only ACCESS SHARE MODE is accepted");
+  tokens.take_keywords("nowait");
+  return SessionCommand{"LOCK TABLE", NoOpCommand{}};
+}
+
 Result<SessionCommand> parse_by_first_word(TokenReader& tokens) {
+  if (tokens.take_keywords("lock")) return parse_lock(tokens);
   if (tokens.take_keywords("set")) return parse_set(tokens);
   if (tokens.take_keywords("reset all")) return SessionCommand{"RESET", ResetAllCommand{}};
   if (tokens.peek().is_word("reset") || tokens.peek().is_word("show")) {

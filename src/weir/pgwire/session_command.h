@@ -44,7 +44,7 @@ struct CloseCommand {
   std::optional<std::string> name;  // nullopt means ALL
 };
 struct DiscardAllCommand {};
-// Accepted without effect, because Weir lacks the feature: LISTEN, SET CONSTRAINTS, DISCARD TEMP.
+// Accepted without effect, because Weir lacks the feature: LISTEN, SET CONSTRAINTS, DISCARD TEMP, the lock of a reader.
 struct NoOpCommand {};
 
 struct SessionCommand {

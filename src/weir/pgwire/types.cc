@@ -11,6 +11,7 @@
 #include "weir/columnar/binary_text.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/infinity.h"
+#include "weir/sql/pg_catalog/result_aliases.h"
 
 namespace weir::pgwire {
 namespace {
@@ -42,7 +43,7 @@ constexpr TypeRow kTypes[] = {
     {TypeKind::kFloat4, 700, 4, "real", 1021},          {TypeKind::kTime, 1083, 8, "time", 1183},
     {TypeKind::kUuid, 2950, 16, "uuid", 2951},          {TypeKind::kBytea, 17, -1, "bytea", 1001},
 };
-constexpr Oid kJson = 114, kBpchar = 1042, kVarchar = 1043, kName = 19, kUnknown = 705;
+constexpr Oid kJson = 114, kBpchar = 1042, kVarchar = 1043, kName = 19, kUnknown = 705, kOid = 26, kNames = 1003;
 
 const TypeRow& row_of(TypeKind kind) {
   const auto found = std::ranges::find(kTypes, kind, &TypeRow::kind);
@@ -139,7 +140,7 @@ void add_array(Writer& out, const columnar::Value& value) {
   bool has_nulls = false;
   for (uint32_t i = 0; i < elements->rows; ++i) has_nulls = has_nulls || elements->is_null(i);
   out.i32(has_nulls ? 1 : 0);
-  out.i32(row_of(value.type.element).oid);
+  out.i32(value.type.oid_alias == sql::kNameArray ? kName : row_of(value.type.element).oid);
   if (elements->rows > 0) {
     out.i32(static_cast<int32_t>(elements->rows));
     out.i32(1);
@@ -150,6 +151,7 @@ void add_array(Writer& out, const columnar::Value& value) {
 
 void add_binary(Writer& out, const columnar::Value& value) {
   const auto whole = [&] { return std::get<int64_t>(value.datum); };
+  if (value.type.oid_alias == sql::kPlainOid) return add_fixed(out, static_cast<uint32_t>(whole()));
   switch (value.type.kind) {
     case TypeKind::kBoolean: return add_fixed(out, static_cast<int8_t>(std::get<bool>(value.datum)));
     case TypeKind::kSmallint: return add_fixed(out, static_cast<int16_t>(whole()));
@@ -292,6 +294,8 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
 }  // namespace
 
 Oid oid_of(const columnar::Type& type) {
+  if (type.oid_alias == sql::kPlainOid) return kOid;
+  if (type.oid_alias == sql::kNameArray) return kNames;
   return type.kind == TypeKind::kArray ? row_of(type.element).array : row_of(type.kind).oid;
 }
 columnar::Type type_of(Oid oid) {
@@ -300,7 +304,9 @@ columnar::Type type_of(Oid oid) {
   if (const TypeRow* const array = row_of_array(oid)) return columnar::array_of(array->kind);
   return {.kind = oid == kVarchar || oid == kBpchar || oid == kName ? TypeKind::kText : TypeKind::kUnknown};
 }
-int16_t size_of(const columnar::Type& type) { return row_of(type.kind).size; }
+int16_t size_of(const columnar::Type& type) {
+  return row_of(type.oid_alias == sql::kPlainOid ? TypeKind::kInteger : type.kind).size;
+}
 int32_t modifier_of(const columnar::Type& type) {
   if (type.kind != TypeKind::kNumeric || type.precision == 0) return -1;
   return ((type.precision << 16) | type.scale) + 4;
@@ -314,7 +320,7 @@ void add_value(Writer& out, const columnar::Value& value, Format format) {
   out.bytes(as_bytes(text));
 }
 
-void add_cell(Writer& out, const columnar::Column& column, uint32_t row, Format format) {
+void add_cell(Writer& out, const columnar::Column& column, const columnar::Type& type, uint32_t row, Format format) {
   if (column.is_null(row)) return out.i32(-1);
   const TypeKind kind = column.type.kind;
   if (kind == TypeKind::kText) {
@@ -325,7 +331,9 @@ void add_cell(Writer& out, const columnar::Column& column, uint32_t row, Format 
     out.i32(static_cast<int32_t>(digits.size()));
     out.bytes(as_bytes(std::string_view(digits.data(), digits.size())));
   } else {
-    add_value(out, column.value(row), format);
+    columnar::Value value = column.value(row);
+    if (format == Format::kBinary) value.type.oid_alias = type.oid_alias;
+    add_value(out, value, format);
   }
 }
 

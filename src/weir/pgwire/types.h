@@ -30,8 +30,8 @@ int32_t modifier_of(const columnar::Type& type);
 
 // Writes the length and the bytes, as in DataRow. NULL has length -1.
 void add_value(Writer& out, const columnar::Value& value, Format format);
-// The same for a row of a column.
-void add_cell(Writer& out, const columnar::Column& column, uint32_t row, Format format);
+// The same for a row of a column, which the client knows as `type`.
+void add_cell(Writer& out, const columnar::Column& column, const columnar::Type& type, uint32_t row, Format format);
 
 // The text form of a binary value. Errors: 22P03; 0A000.
 Result<std::string> text_of_binary(Oid type, ByteView bytes);

@@ -213,6 +213,9 @@ struct InsertRows {
   std::vector<size_t> copied = {};                    // columns of the table
   // kUpdate: the columns of SET. The last two columns of `query` are _partition and _offset.
   std::vector<size_t> assigned = {};
+  // INSERT ... ON CONFLICT is a kUpdate without `assigned`, in which a new row has NULL as the key of its record.
+  enum class OnConflict : uint8_t { kNone, kSkip, kUpdate };
+  OnConflict on_conflict = OnConflict::kNone;
   // RETURNING. The expressions read the declared columns and the row ID.
   std::vector<columnar::ExpressionPtr> returning = {};
   columnar::Schema returned_columns = {};

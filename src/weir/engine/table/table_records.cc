@@ -6,6 +6,7 @@
 
 #include "weir/client/produce.h"
 #include "weir/client/producer.h"
+#include "weir/columnar/expression/volatile.h"
 #include "weir/record/builder.h"
 
 namespace weir::engine {
@@ -65,6 +66,8 @@ Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::Sour
 Result<RowRecord> record_of_row(const sql::InsertRows& insert, TableEncoding& encoding, std::span<const columnar::Value> row) {
   const streams::RowEncoder& encoder = *encoding.registered.encoder;
   const bool is_delete = insert.kind == sql::InsertRows::Kind::kDelete;
+  const bool is_new =
+      !changes_existing_rows(insert) || (insert.on_conflict != sql::InsertRows::OnConflict::kNone && row.back().is_null());
   RowRecord record;
   if (changes_existing_rows(insert)) {
     if (!row.back().is_null()) record.key = columnar::text_of(row.back());
@@ -89,7 +92,7 @@ Result<RowRecord> record_of_row(const sql::InsertRows& insert, TableEncoding& en
   if (!encoder.writes_change_events()) return record;
   record.is_followed_by_tombstone = is_delete;
   record.value = is_delete ? encoder.change_event("d", *record.value, {}, encoding.now)
-                           : encoder.change_event(changes_existing_rows(insert) ? "u" : "c", {}, *record.value, encoding.now);
+                           : encoder.change_event(is_new ? "c" : "u", {}, *record.value, encoding.now);
   return record;
 }
 
@@ -101,7 +104,7 @@ Result<size_t> for_each_table_row(const sql::InsertRows& insert, const columnar:
   columns.reserve(insert.columns.size());
   for (const columnar::ExpressionPtr& column : insert.columns) {
     columnar::RowErrors errors;
-    columns.push_back(held.hold(column->evaluate(found, nullptr, errors)));
+    columns.push_back(held.hold(columnar::evaluate_with_random_values(column, found, errors)));
     if (errors.empty() || (first_error && errors.front().row >= failed.row)) continue;
     first_error = Error(errors.front().state, errors.front().reason);
     failed = {errors.front().row, columns.size() - 1};

@@ -22,7 +22,7 @@ bool is_derived_schema(const schema::Schema& schema) {
 }  // namespace
 
 bool TableUpdate::applies_to(const sql::InsertRows& statement, const streams::SourceDefinition& table) {
-  return statement.kind == sql::InsertRows::Kind::kUpdate && table.format != nullptr &&
+  return statement.kind == sql::InsertRows::Kind::kUpdate && !statement.assigned.empty() && table.format != nullptr &&
          (table.format->value.uses_registry() || table.format->value.schema != nullptr);
 }
 

@@ -53,6 +53,16 @@ Task<Result<std::vector<RowRecord>>> records_of_values(const sql::InsertRows* in
   co_return records;
 }
 
+// The rows that an INSERT ... ON CONFLICT proposes can also conflict with each other.
+Result<void> resolve_repeated_keys(sql::InsertRows::OnConflict action, std::vector<RowRecord>& records) {
+  if (action == sql::InsertRows::OnConflict::kNone) return {};
+  std::set<std::optional<std::string>> keys;
+  const size_t repeated = std::erase_if(records, [&](const RowRecord& record) { return !keys.insert(record.key).second; });
+  if (repeated == 0 || action == sql::InsertRows::OnConflict::kSkip) return {};
+  return fail(query_error(SqlState::kCardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
+                          "Give each key only once."));
+}
+
 }  // namespace
 
 struct TableWriter::Topic {
@@ -176,7 +186,8 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::Prepared* prepa
     // Engine repeats a statement that fails with that state.
     co_return fail(error.sql_state() == SqlState::kUndefinedTable ? error.with(SqlState::kObjectInUse) : error);
   }
-  std::string tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kCreate ? "SELECT" : prepared->tag;
+  const bool is_insert = insert->kind == Kind::kInsert || insert->on_conflict != sql::InsertRows::OnConflict::kNone;
+  std::string tag = is_insert ? "INSERT 0" : insert->kind == Kind::kCreate ? "SELECT" : prepared->tag;
   if (tag != "TRUNCATE TABLE") tag += fmt::format(" {}", write.stored);
   if (insert->returning.empty())
     co_return StatementResult{.tag = std::move(tag), .text = "", .warnings = std::move(write.warnings)};
@@ -238,6 +249,7 @@ Task<Result<void>> TableWriter::change_rows(Write* write, Topic* topic) {
     Result<std::vector<RowRecord>> records = co_await records_of(write);
     write->queries->request->table_ticket = 0;
     WEIR_CO_CHECK(records);
+    WEIR_CO_CHECK(resolve_repeated_keys(write->insert->on_conflict, *records));
     const uint64_t stored = write->stored;
     if (stored > 0) std::erase_if(*records, [&](const RowRecord& record) { return !conflicts.contains(record.key); });
     WEIR_ASSERT(write->permits == kInsertsMax, write->permits);

@@ -47,7 +47,7 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   std::string header = std::string(kCopySignature).append(8, '\0');
   const auto format_row = [&] {
     if (is_binary) {
-      out_.copy_binary_row(std::exchange(header, {}), rows.batch(), rows.row());
+      out_.copy_binary_row(std::exchange(header, {}), rows.columns(), rows.batch(), rows.row());
     } else {
       const columnar::TimeZoneScope scope(zone);
       out_.copy_data(copy_line_of(rows, options, is_quote_forced));

@@ -58,24 +58,86 @@ Result<Statement> parse_table_query(TokenStream& in, ParseState& state, Identifi
 }
 
 // Completes the query for the rows that `update` changes.
-Statement finish_update(const TokenStream& in, UpdateStatement update, Span begin) {
+Statement finish_update(const TokenStream& in, UpdateStatement update, Span begin, std::optional<Relation> others = {}) {
   Select& query = update.query.query;
   query.from.name = update.table;
   query.from.at = update.table.at;
-  SelectItem all;
-  all.value = make_expr(Expr::Kind::kStar, update.table.at);
-  all.value->has_last = true;
-  query.items.push_back(std::move(all));
-  for (const char* const name : {"_key", "_partition", "_offset"}) {
-    SelectItem hidden;
-    hidden.value = make_expr(Expr::Kind::kName, update.table.at);
-    hidden.value->words.push_back({name, update.table.at});
-    query.items.push_back(std::move(hidden));
+  if (!query.from.alias) query.from.alias = Identifier{std::string(update.table.bare()), update.table.at};
+  const Identifier qualifier = *query.from.alias;
+  const auto of_table = [&](Expr::Kind kind, const char* column) {
+    ExprPtr expr = make_expr(kind, update.table.at);
+    expr->words.push_back(qualifier);
+    if (column != nullptr) expr->words.push_back({column, update.table.at});
+    return expr;
+  };
+  query.items.push_back({.value = of_table(Expr::Kind::kStar, nullptr)});
+  query.items.back().value->has_last = true;
+  for (const char* const name : {"_key", "_partition", "_offset"})
+    query.items.push_back({.value = of_table(Expr::Kind::kName, name)});
+  if (others) {
+    // As in PostgreSQL, a row that joins several rows is changed once.
+    for (const char* const name : {"_partition", "_offset"}) query.distinct_on.push_back(of_table(Expr::Kind::kName, name));
+    Relation both;
+    both.at = {query.from.at.begin, others->at.end};
+    both.join = std::make_shared<Join>();
+    both.join->is_comma_join = true;
+    both.join->at = others->at;
+    both.join->left = std::move(query.from);
+    both.join->right = std::move(*others);
+    query.from = std::move(both);
   }
   query.at = in.since(begin);
   Statement statement;
   statement.what = std::move(update);
   return statement;
+}
+
+Result<void> parse_set_list(TokenStream& in, ParseState& state, std::vector<Identifier>& columns,
+                            std::vector<SelectItem>& values) {
+  do {
+    if (in.is_at_symbol("("))
+      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "multiple-column assignment is not supported",
+                         "use SET a = 1, b = 2");
+    WEIR_TRY(Identifier column, in.expect_name("a column"));
+    WEIR_CHECK(in.expect_symbol("="));
+    SelectItem item;
+    if (in.is_at("default")) {
+      item.value = make_expr(Expr::Kind::kNull, in.take().at);
+      item.value->has_first = true;  // the binder assigns the default instead
+    } else {
+      WEIR_TRY(item.value, parse_expression(in, state));
+    }
+    values.push_back(std::move(item));
+    columns.push_back(std::move(column));
+  } while (in.take_symbol(","));
+  return {};
+}
+
+Result<ConflictClause> parse_conflict_clause(TokenStream& in, ParseState& state) {
+  ConflictClause clause;
+  clause.at = in.take().at;
+  WEIR_CHECK(in.expect_words("conflict"));
+  if (in.take_words("on constraint")) {
+    WEIR_TRY(clause.constraint, in.expect_name("a constraint"));
+  } else {
+    WEIR_TRY(clause.key, parse_column_names(in));
+  }
+  WEIR_CHECK(in.expect_words("do"));
+  state.expected_next = "RETURNING or end of statement";
+  if (in.take_words("nothing")) return clause;
+  WEIR_CHECK(in.expect_words("update set"));
+  if (clause.key.empty() && !clause.constraint) {
+    return in.text().error_at(clause.at, SqlState::kSyntaxError,
+                              "ON CONFLICT DO UPDATE requires inference specification or constraint name",
+                              "name the columns of the primary key: ON CONFLICT (id)");
+  }
+  state.is_stored_query = false;
+  WEIR_CHECK(parse_set_list(in, state, clause.columns, clause.assignments));
+  if (in.take_words("where")) {
+    WEIR_TRY(clause.where, parse_expression(in, state));
+  }
+  state.is_stored_query = true;
+  return clause;
 }
 
 Result<std::vector<SelectItem>> parse_returning(TokenStream& in, ParseState& state) {
@@ -237,6 +299,9 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
   InsertStatement insert;
   WEIR_CHECK(in.expect_words("into"));
   WEIR_TRY(insert.table, parse_relation_name(in, state, "a table", NameUse::Role::kChanged));
+  if (in.take_words("as")) {
+    WEIR_TRY(insert.alias, in.expect_name("an alias"));
+  }
   if (in.is_at_symbol("(") && !in.peek(1).is_word("select") && !in.peek(1).is_word("with")) {
     in.take();
     do {
@@ -261,16 +326,16 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
   } else {
     return in.unexpected("VALUES (...) or SELECT");
   }
-  if (in.is_at("on"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
-                       "ON CONFLICT is not supported: INSERT always replaces the row with the same primary key", "remove it");
+  if (in.is_at("on")) {
+    WEIR_TRY(insert.on_conflict, parse_conflict_clause(in, state));
+  }
   WEIR_TRY(insert.returning, parse_returning(in, state));
   Statement statement;
   statement.what = std::move(insert);
   return statement;
 }
 
-// UPDATE table SET column = value, ... [WHERE ...] or DELETE FROM table [WHERE ...].
+// UPDATE table SET column = value, ... [FROM ...] [WHERE ...] or DELETE FROM table [USING ...] [WHERE ...].
 Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   UpdateStatement update;
   const Span begin = in.peek().at;
@@ -288,34 +353,20 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   state.is_stored_query = false;  // now() is the time of the statement
   if (!update.is_delete) {
     WEIR_CHECK(in.expect_words("set"));
-    do {
-      if (in.is_at_symbol("("))
-        return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "multiple-column assignment is not supported",
-                           "use SET a = 1, b = 2");
-      WEIR_TRY(Identifier column, in.expect_name("a column"));
-      WEIR_CHECK(in.expect_symbol("="));
-      SelectItem item;
-      if (in.is_at("default")) {
-        item.value = make_expr(Expr::Kind::kNull, in.take().at);
-        item.value->has_first = true;  // the binder assigns the default instead
-      } else {
-        WEIR_TRY(item.value, parse_expression(in, state));
-      }
-      query.items.push_back(std::move(item));
-      update.columns.push_back(std::move(column));
-    } while (in.take_symbol(","));
+    WEIR_CHECK(parse_set_list(in, state, update.columns, query.items));
   }
   state.expected_next = update.is_delete ? "WHERE or end of statement" : "\",\", WHERE or end of statement";
-  if (in.is_at("from") || in.is_at("using"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "UPDATE ... FROM and DELETE ... USING are not supported",
-                       "remove the other relation");
+  std::optional<Relation> others;
+  if (in.take_words(update.is_delete ? "using" : "from")) {
+    WEIR_TRY(others, parse_from_list(in, state));
+  }
   if (in.take_words("where")) {
     WEIR_TRY(query.where, parse_expression(in, state));
     state.expected_next = "AND, OR or end of statement";
   }
   state.is_stored_query = true;
   WEIR_TRY(update.returning, parse_returning(in, state));
-  return finish_update(in, std::move(update), begin);
+  return finish_update(in, std::move(update), begin, std::move(others));
 }
 
 }  // namespace weir::sql

@@ -105,6 +105,15 @@ struct CreateTableAsStatement {
   bool has_data = true;  // false for WITH NO DATA
   bool if_not_exists = false;
 };
+// ON CONFLICT [(key) | ON CONSTRAINT constraint] DO NOTHING, or DO UPDATE SET columns = assignments [WHERE ...].
+struct ConflictClause {
+  std::vector<Identifier> key;
+  std::optional<Identifier> constraint;
+  std::vector<Identifier> columns;
+  std::vector<SelectItem> assignments;
+  ExprPtr where;
+  Span at;
+};
 // INSERT, or COPY ... FROM STDIN without its options, which the session reads.
 struct InsertStatement {
   Identifier table;
@@ -112,6 +121,8 @@ struct InsertStatement {
   std::vector<std::vector<ExprPtr>> rows;  // VALUES; a null expression is DEFAULT
   std::optional<SelectStatement> query;    // instead of `rows`
   bool is_copy = false;
+  std::optional<Identifier> alias = {};
+  std::optional<ConflictClause> on_conflict = {};
   std::vector<SelectItem> returning = {};
 };
 // UPDATE, DELETE or TRUNCATE.

@@ -91,6 +91,29 @@ class TextOfVector final : public columnar::Lookup {
   }
 };
 
+class OptionParts final : public columnar::Lookup {
+ public:
+  explicit OptionParts(OptionPart part) : part_(part) {}
+  Result<Value> find(std::span<const Value> arguments) const override {
+    const columnar::ColumnPtr options = columnar::elements_of(std::get<std::string>(arguments[0].datum), TypeKind::kText);
+    columnar::ColumnBuilder parts({TypeKind::kText});
+    for (uint32_t row = 0; row < options->rows; ++row) {
+      if (options->is_null(row)) return fail(SqlState::kNullValueNotAllowed, "null array element not allowed in this context");
+      const std::string_view option = options->text(row);
+      const size_t equals = option.find('=');
+      if (part_ == OptionPart::kName) {
+        parts.add_text(option.substr(0, equals));
+      } else {
+        equals == std::string_view::npos ? parts.add_null() : parts.add_text(option.substr(equals + 1));
+      }
+    }
+    return Value{columnar::array_of(TypeKind::kText), columnar::array_from(*parts.finish())};
+  }
+
+ private:
+  OptionPart part_;
+};
+
 bool is_text(const ExpressionPtr& value) {
   return value->type().kind == TypeKind::kText || value->type().kind == TypeKind::kUnknown;
 }
@@ -141,6 +164,13 @@ Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::Pla
     WEIR_TRY(columns[i], oid_as_name(catalog, columns[i]));
   }
   return mapped(std::move(plan), std::move(columns), std::move(names));
+}
+
+Result<ExpressionPtr> bind_option_parts(const ExpressionPtr& options, OptionPart part) {
+  const Type texts = columnar::array_of(TypeKind::kText);
+  WEIR_TRY(ExpressionPtr list, columnar::make_cast(options, texts));
+  return columnar::make_lookup(part == OptionPart::kName ? "option_names" : "option_values", {std::move(list)}, texts,
+                               std::make_shared<OptionParts>(part));
 }
 
 Result<void> convert_oid_arguments(const Catalog& catalog, std::string_view function, std::vector<ExpressionPtr>& arguments) {

@@ -8,7 +8,6 @@
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
-#include "weir/columnar/hinted_error.h"
 #include "weir/sql/access_change.h"
 #include "weir/sql/function_tables.h"
 #include "weir/sql/parser/print.h"
@@ -167,6 +166,24 @@ Result<Found> owner_name(const CatalogCall& call) {
   if (role != call.oids.roles().end()) return Found(std::string(role->name));
   return Found(fmt::format("unknown (OID={})", call.number(0)));
 }
+// The privileges of everybody and of the owner on a new object, by the letter of its kind.
+Result<Found> default_privileges(const CatalogCall& call) {
+  struct Defaults {
+    std::string_view kinds, everybody, owner;
+  };
+  constexpr Defaults kDefaults[] = {{"c", "", ""},   {"r", "", "arwdDxt"}, {"s", "", "rwU"}, {"d", "Tc", "CTc"},
+                                    {"f", "X", "X"}, {"lT", "U", "U"},     {"L", "", "rw"},  {"n", "", "UC"},
+                                    {"p", "", "sA"}, {"t", "", "C"},       {"FS", "", "U"}};
+  const auto* const found =
+      std::ranges::find_if(kDefaults, [&](const Defaults& one) { return one.kinds.contains(call.text(0)[0]); });
+  if (found == std::end(kDefaults))
+    return fail(SqlState::kInvalidParameterValue, fmt::format("unrecognized objtype abbreviation: {}", call.text(0)));
+  const std::string owner = name_of(OidAlias::kRole, call.number(1), call.oids);
+  std::vector<std::string> items;
+  if (!found->everybody.empty()) items.push_back(fmt::format("={}/{}", found->everybody, owner));
+  if (!found->owner.empty()) items.push_back(fmt::format("{0}={1}/{0}", owner, found->owner));
+  return Found(list_of_texts(items));
+}
 Result<Found> searched_schemas(const CatalogCall& call) {
   std::vector<std::string> schemas = call.oids.search_path();
   if (call.boolean(0)) schemas.emplace(schemas.begin(), kCatalogSchema);
@@ -304,6 +321,7 @@ constexpr CatalogFunction kCatalogFunctions[] = {
     {"to_regnamespace", "s", oid_alias(OidAlias::kSchema), oid_or_null<OidAlias::kSchema>},
     {"to_regrole", "s", oid_alias(OidAlias::kRole), oid_or_null<OidAlias::kRole>},
 
+    {"acldefault", "so", kTextArrayResult, default_privileges},
     {"pg_get_userbyid", "o", kTextResult, owner_name},
     {"pg_encoding_to_char", "i", kTextResult, encoding_name},
     {"pg_char_to_encoding", "s", kIntegerResult, encoding_number},
@@ -393,11 +411,6 @@ Result<ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_
     constexpr int64_t kUnknownOid = 705;
     return columnar::make_literal({oid_alias(OidAlias::kType), type.kind == TypeKind::kUnknown ? kUnknownOid : oid_of(type)});
   }
-  if (name == "acldefault") {  // the first call of pg_dump that fails. It would later need WITH RECURSIVE
-    return columnar::fail_with_hint(SqlState::kUndefinedFunction,
-                                    "function acldefault does not exist, so pg_dump is not supported",
-                                    "export rows with COPY name TO STDOUT, and definitions with SHOW CREATE");
-  }
   WEIR_TRY(ExpressionPtr of_session, bind_session_function(catalog, name, arguments));
   if (of_session != nullptr) return of_session;
   const auto matches = [&](const CatalogFunction& function) {
@@ -405,7 +418,7 @@ Result<ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_
   };
   const auto function = std::ranges::find_if(kCatalogFunctions, matches);
   if (function == std::end(kCatalogFunctions)) return nullptr;
-  if (name == "pg_stat_get_numscans" && !catalog.rules().has_tool_queries) return nullptr;
+  if ((name == "pg_stat_get_numscans" || name == "acldefault") && !catalog.rules().has_tool_queries) return nullptr;
   std::string letters(function->parameters);
   std::erase(letters, '|');
   std::vector<ExpressionPtr> taken;

@@ -16,6 +16,9 @@ Result<columnar::ExpressionPtr> bind_catalog_function(const Catalog& catalog, st
 // CAST(value AS type) for catalog types, such as "regclass" and "regtype[]". Returns null for any other `type`.
 Result<columnar::ExpressionPtr> bind_catalog_cast(const Catalog& catalog, const columnar::ExpressionPtr& value,
                                                   std::string_view type);
+// A column of pg_options_to_table(), as an array.
+enum class OptionPart : uint8_t { kName, kValue };
+Result<columnar::ExpressionPtr> bind_option_parts(const columnar::ExpressionPtr& options, OptionPart part);
 // Converts between OIDs and names where `function` needs it: 'a' || oid::regclass or, for the function "any",
 // oid = ANY ('{int4}'::regtype[]).
 Result<void> convert_oid_arguments(const Catalog& catalog, std::string_view function,

@@ -44,7 +44,9 @@ std::string plain_type_name(std::string_view text) {
     if (!is_quoted && c == ')') --depth;
   }
   while (plain.ends_with(' ')) plain.pop_back();
-  if (plain.starts_with("pg_catalog.")) plain.erase(0, std::string_view("pg_catalog.").size());
+  for (const std::string_view schema : {"pg_catalog.", "\"pg_catalog\"."}) {
+    if (plain.starts_with(schema)) return plain.substr(schema.size());
+  }
   return plain;
 }
 

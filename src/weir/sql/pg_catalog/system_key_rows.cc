@@ -82,19 +82,32 @@ void fill_constraint(const OidMap& oids, SystemRows& rows) {
 
 void fill_indexes(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry* index : indexes_of(oids)) {
-    rows.add().set("schemaname", index->schema->name).set("tablename", index->object->name).set("indexname", index->name);
+    rows.add()
+        .set("schemaname", index->schema->name)
+        .set("tablename", oids.relation(index->table)->name)
+        .set("indexname", index->name);
     rows.set("indexdef", index_text(*index));
   }
 }
 
-SystemRows& add_constraint(const RelationEntry& index, SystemRows& rows) {
+// Scans and blocks are not counted, but drizzle-kit finds the indexes of constraints here.
+void fill_index_statistics(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry* index : indexes_of(oids)) {
+    rows.add().set("relid", index->table).set("indexrelid", index->oid).set("schemaname", index->schema->name);
+    rows.set("relname", oids.relation(index->table)->name).set("indexrelname", index->name);
+  }
+}
+
+SystemRows& add_constraint(const OidMap& oids, const RelationEntry& index, SystemRows& rows) {
   rows.add().set("constraint_catalog", kDatabase).set("constraint_schema", index.schema->name).set("constraint_name", index.name);
-  return rows.set("table_catalog", kDatabase).set("table_schema", index.schema->name).set("table_name", index.object->name);
+  return rows.set("table_catalog", kDatabase)
+      .set("table_schema", index.schema->name)
+      .set("table_name", oids.relation(index.table)->name);
 }
 
 void fill_table_constraints(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry* index : primary_keys_of(oids)) {
-    add_constraint(*index, rows).set("constraint_type", "PRIMARY KEY").set("is_deferrable", "NO");
+    add_constraint(oids, *index, rows).set("constraint_type", "PRIMARY KEY").set("is_deferrable", "NO");
     rows.set("initially_deferred", "NO").set("enforced", "YES");
   }
 }
@@ -102,14 +115,14 @@ void fill_table_constraints(const OidMap& oids, SystemRows& rows) {
 void fill_key_usage(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry* index : primary_keys_of(oids)) {
     for (const Attribute& attribute : index->attributes()) {
-      add_constraint(*index, rows).set("column_name", attribute.name).set("ordinal_position", attribute.number);
+      add_constraint(oids, *index, rows).set("column_name", attribute.name).set("ordinal_position", attribute.number);
     }
   }
 }
 
 void fill_constraint_usage(const OidMap& oids, SystemRows& rows) {
   for (const RelationEntry* index : primary_keys_of(oids)) {
-    for (const Attribute& attribute : index->attributes()) add_constraint(*index, rows).set("column_name", attribute.name);
+    for (const Attribute& attribute : index->attributes()) add_constraint(oids, *index, rows).set("column_name", attribute.name);
   }
 }
 
@@ -117,6 +130,8 @@ constexpr SystemTableFiller kKeyTables[] = {
     {"pg_catalog.pg_index", fill_index},
     {"pg_catalog.pg_constraint", fill_constraint},
     {"pg_catalog.pg_indexes", fill_indexes},
+    {"pg_catalog.pg_stat_all_indexes", fill_index_statistics},
+    {"pg_catalog.pg_stat_user_indexes", fill_index_statistics},
     {"pg_catalog.pg_opclass", fill_opclass},
     {"information_schema.table_constraints", fill_table_constraints},
     {"information_schema.key_column_usage", fill_key_usage},

@@ -111,7 +111,17 @@ void fill_tables(const OidMap& oids, SystemRows& rows) {
   }
 }
 
+// Weir counts no blocks, but Sequelize finds a table's OID here.
+void fill_table_io(const OidMap& oids, SystemRows& rows) {
+  for (const RelationEntry& relation : oids.relations()) {
+    if (relation.kind == 'r' && relation.object != nullptr)
+      rows.add().set("relid", relation.oid).set("schemaname", relation.schema->name).set("relname", relation.name);
+  }
+}
+
 constexpr SystemTableFiller kRelationTables[] = {
+    {"pg_catalog.pg_statio_all_tables", fill_table_io},
+    {"pg_catalog.pg_statio_user_tables", fill_table_io},
     {"pg_catalog.pg_class", fill_class},
     {"pg_catalog.pg_attribute", fill_attribute},
     {"pg_catalog.pg_rewrite", fill_rewrite},

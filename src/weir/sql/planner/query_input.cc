@@ -5,6 +5,7 @@
 
 #include "weir/columnar/time/time_text.h"
 #include "weir/sql/binder/statement/reader_view.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/pg_catalog/system_relations.h"
 #include "weir/sql/planner/as_of.h"
 #include "weir/sql/planner/clause_planner.h"
@@ -182,6 +183,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   input.scope = Scope::of(relation, schema, input.query.visible);
   input.scope.schema = plan->schema;
   if (rules().has_tool_queries) mark_primary_key(*object, input.scope);
+  set_catalog_types(input.scope, *object);
   input.scope.is_direct_topic = is_topic;
   input.scope.is_topic_log = is_topic_read && object->key.empty();
   return input;
@@ -215,6 +217,7 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_jo
     // Columns that only its ORDER BY uses are not visible.
     input.scope = Scope::of("", input.query.plan->schema, input.query.visible);
     input.scope.columns.resize(input.query.visible);
+    set_catalog_types(input.scope, input.query);
   } else if (from.name.text.empty()) {
     input.query.plan = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
     input.scope = Scope::empty();
@@ -288,7 +291,13 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   ExpressionPtr array;
   std::vector<ExpressionPtr> arrays;
   const bool has_arrays = function == "unnest" && expr.operands.size() > 1 && rules().has_tool_queries;
-  if (has_arrays) {
+  const bool has_options = function == "pg_options_to_table" && expr.operands.size() == 1 && !is_view_;
+  const bool is_set = has_options || returns_set(function);
+  if (has_options) {
+    WEIR_TRY(const ExpressionPtr options, binder.value(*expr.operands[0]));
+    WEIR_TRY(arrays.emplace_back(), bind_option_parts(options, OptionPart::kName));
+    WEIR_TRY(array, bind_option_parts(options, OptionPart::kValue));
+  } else if (has_arrays) {
     for (const ExprPtr& operand : expr.operands) {
       WEIR_TRY(ExpressionPtr value, binder.value(*operand));
       Result<ExpressionPtr> elements = columnar::make_call(function, {std::move(value)});
@@ -316,9 +325,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   const std::string name = from.alias ? from.alias->text : std::string(expr.words[0].bare());
   std::vector<std::string> names = {generate_column_name(name)};
   while (names.size() <= arrays.size()) names.push_back(generate_column_name("value"));
-  const bool has_position = positions_.in_input && returns_set(function);
+  const bool has_position = positions_.in_input && is_set;
   if (from.has_ordinal || has_position) names.push_back(generate_column_name("ordinality"));
-  if (returns_set(function)) {
+  if (is_set) {
     arrays.push_back(std::move(array));
     if (function == kRegexpMatches && !rules().keeps_unmatched_regexp_rows) keeps_empty = false;
     input.query.plan =
@@ -351,6 +360,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   }
   std::vector<std::string> visible = {name};
   if (returns_pairs(function)) visible = {"key", "value"};
+  if (has_options) visible = {"option_name", "option_value"};
   if (has_arrays) visible.assign(expr.operands.size(), function);
   if (from.has_ordinal) visible.emplace_back("ordinality");
   for (size_t i = 0; i < visible.size(); ++i) {

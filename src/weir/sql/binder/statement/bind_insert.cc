@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/volatile.h"
 #include "weir/sql/binder/expression/assignment.h"
+#include "weir/sql/binder/statement/bind_conflict.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/columns.h"
@@ -116,6 +118,14 @@ Result<void> count_value_bytes(const SourceText& text, Span at, std::span<const 
                        "insert fewer rows at a time");
 }
 
+Result<columnar::Value> value_of_default(const ExpressionPtr& expression) {
+  if (expression->literal() != nullptr) return *expression->literal();
+  columnar::RowErrors errors;
+  const columnar::ColumnPtr values = columnar::evaluate_with_random_values(expression, {.columns = {}, .rows = 1}, errors);
+  if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
+  return values->value(0);
+}
+
 // `qualifier` is the name or the alias of the table.
 Result<void> bind_returning(const SourceText& text, const std::vector<SelectItem>& items, const std::string& qualifier,
                             InsertRows& rows) {
@@ -147,6 +157,18 @@ Result<void> bind_returning(const SourceText& text, const std::vector<SelectItem
   return {};
 }
 
+Result<Prepared> with_conflicts(const StatementContext& context, const InsertStatement& statement, Prepared insert) {
+  if (!statement.on_conflict) return insert;
+  const Object& table = *std::get<InsertRows>(insert.what).table;
+  std::vector<size_t> assigned;
+  if (const std::vector<Identifier>& columns = statement.on_conflict->columns; !columns.empty()) {
+    WEIR_TRY(assigned,
+             targets_of(context, {statement.table, columns, {}, {}}, *table.plan->schema, table.table->required.size()));
+  }
+  WEIR_CHECK(apply_conflict_clause(context, statement, assigned, insert));
+  return insert;
+}
+
 }  // namespace
 
 Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, ExpressionPtr value, const columnar::Field& column) {
@@ -163,9 +185,9 @@ Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, Expre
   return result;
 }
 
-Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column,
-                                      const SourceText& statement_text) {
-  if (default_text.empty()) return columnar::Value{column.type, {}};
+Result<ExpressionPtr> default_expression(const std::string& default_text, const columnar::Field& column,
+                                         const SourceText& statement_text) {
+  if (default_text.empty()) return columnar::make_literal({column.type, {}});
   const std::string query = "SELECT " + default_text;
   SourceText text(query, nullptr, statement_text.now(), statement_text.user());
   text.set_budget(statement_text.budget());
@@ -174,9 +196,16 @@ Result<columnar::Value> default_value(const std::string& default_text, const col
   const Scope no_columns = Scope::empty();
   WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "DEFAULT").value(expr));
   WEIR_TRY(value, cast_for_assignment(text, expr.at, std::move(value), column));
+  if (columnar::is_volatile(*value)) return value;
   Result<columnar::Value> known = columnar::constant(*value);
   if (!known) return text.error_at(expr.at, known.error());
-  return known;
+  return columnar::make_literal(std::move(*known));
+}
+
+Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column,
+                                      const SourceText& statement_text) {
+  WEIR_TRY(const ExpressionPtr value, default_expression(default_text, column, statement_text));
+  return value_of_default(value);
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const InsertStatement& statement) {
@@ -187,18 +216,18 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
   const size_t declared = constraints.required.size();
   WEIR_TRY(const std::vector<size_t> targets, targets_of(context, statement, schema, declared));
   InsertRows insert{.table = table, .rows = {}};
-  WEIR_CHECK(bind_returning(text, statement.returning, table->name, insert));
-  std::vector<columnar::Value> others;
+  WEIR_CHECK(bind_returning(text, statement.returning, std::string(statement.alias.value_or(statement.table).bare()), insert));
+  std::vector<ExpressionPtr> defaults;
   for (size_t i = 0; i < declared; ++i) {
-    Result<columnar::Value> value = default_value(constraints.defaults[i], schema.fields[i], text);
+    Result<ExpressionPtr> value = default_expression(constraints.defaults[i], schema.fields[i], text);
     if (!value) return fail(without_position(value.error()));
-    others.push_back(std::move(*value));
+    defaults.push_back(std::move(*value));
   }
 
   if (statement.is_copy) {
     insert.kind = InsertRows::Kind::kCopy;
     insert.copied = targets;
-    for (columnar::Value& value : others) insert.columns.push_back(columnar::make_literal(std::move(value)));
+    insert.columns = std::move(defaults);
     columnar::Schema input;
     for (const size_t target : targets) {
       input.fields.push_back({schema.fields[target].name, {TypeKind::kText}});
@@ -212,13 +241,13 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
     WEIR_TRY(Prepared inner, bind_statement(context, *statement.query));
     SelectRows& query = std::get<SelectRows>(inner.what);
     WEIR_CHECK(check_count(context, statement.query->query.at, query.names.size(), targets.size(), statement.columns.empty()));
-    for (columnar::Value& value : others) insert.columns.push_back(columnar::make_literal(std::move(value)));
+    insert.columns = std::move(defaults);
     for (size_t i = 0; i < query.names.size(); ++i) {
       WEIR_TRY(insert.columns[targets[i]],
                cast_for_assignment(text, statement.query->query.at, output_value(*query.plan, i), schema.fields[targets[i]]));
     }
     insert.query = std::move(query);
-    return Prepared{"INSERT", std::move(insert), false, std::move(inner.reads)};
+    return with_conflicts(context, statement, {"INSERT", std::move(insert), false, std::move(inner.reads)});
   }
 
   const Scope no_columns = Scope::empty();
@@ -227,8 +256,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
     const auto first = std::ranges::find_if(row, [](const ExprPtr& expr) { return expr != nullptr; });
     const Span row_at = first == row.end() ? statement.table.at : (*first)->at;
     WEIR_CHECK(check_count(context, row_at, row.size(), targets.size(), statement.columns.empty()));
-    WEIR_CHECK(count_value_bytes(text, row_at, others, bytes));
-    std::vector<columnar::Value> values = others;
+    std::vector<columnar::Value> values(declared);
+    for (size_t i = 0; i < declared; ++i) {
+      WEIR_TRY(values[i], value_of_default(defaults[i]));
+    }
+    WEIR_CHECK(count_value_bytes(text, row_at, values, bytes));
     for (size_t i = 0; i < row.size(); ++i) {
       if (row[i] == nullptr) continue;
       const columnar::Field& column = schema.fields[targets[i]];
@@ -251,7 +283,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
     }
     insert.rows.push_back(std::move(values));
   }
-  return Prepared{"INSERT", std::move(insert)};
+  return with_conflicts(context, statement, {"INSERT", std::move(insert)});
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const UpdateStatement& statement) {
@@ -287,16 +319,18 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   for (size_t i = 0; i < set.size(); ++i) {
     const Expr& expr = *statement.query.query.items[i].value;
     if (expr.is_default()) {
-      Result<columnar::Value> value = default_value(table->table->defaults[set[i]], schema.fields[set[i]], text);
+      Result<ExpressionPtr> value = default_expression(table->table->defaults[set[i]], schema.fields[set[i]], text);
       if (!value) return fail(without_position(value.error()));
-      rows.columns[set[i]] = columnar::make_literal(std::move(*value));
+      rows.columns[set[i]] = std::move(*value);
       continue;
     }
     WEIR_TRY(rows.columns[set[i]], cast_for_assignment(text, expr.at, output_value(*rows.query->plan, i), schema.fields[set[i]]));
   }
   rows.columns.push_back(column_of(found, set.size() + stored));  // _key
   rows.assigned = std::move(set);
-  WEIR_CHECK(bind_returning(text, statement.returning, statement.query.query.from.alias.value_or(statement.table).text, rows));
+  const Relation& from = statement.query.query.from;
+  const Relation& target = from.join != nullptr ? from.join->left : from;
+  WEIR_CHECK(bind_returning(text, statement.returning, target.alias.value_or(statement.table).text, rows));
   return Prepared{statement.is_truncate ? "TRUNCATE TABLE"
                   : statement.is_delete ? "DELETE"
                                         : "UPDATE",

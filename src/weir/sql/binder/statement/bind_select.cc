@@ -11,6 +11,7 @@ Result<SelectRows> select_rows_of(const StatementContext& context, const SelectS
   Query& query = ordered.query;
   const PhysicalContext physical{.text = context.text, .at = statement.query.at, .catalog = context.catalog, .is_ad_hoc = true};
   WEIR_TRY(PlanPtr plan, physical_plan(query.plan, physical));
+  WEIR_TRY(plan, with_catalog_types(std::move(plan), query.catalog_types));
   SelectRows rows{.plan = std::move(plan), .names = std::move(query.names), .now = context.text.now()};
   for (const ResultOrder& by : query.order) rows.order.push_back({by.column, by.order});
   rows.is_ordered = !statement.query.order.empty() || query.has_view_order;
