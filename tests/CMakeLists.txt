@@ -22,7 +22,7 @@ foreach(script complete_results doctor_log_directories record_text sql_load)
 endforeach()
 
 # --- ci: .ci/run ---
-weir_add_python_tests(data ci data FOLDER data)
+weir_add_python_tests(data ci data FOLDER data EXCEPT long)
 weir_add_python_tests(more_data ${WEIR_REPETITIONS} data FOLDER data ENVIRONMENT WEIR_SEEDS=2,3 WEIR_TEST_SEEDS=2-3
   ONLY postgres_migrations schema_evolution)
 # A demo searches for free ports from the default ones, without a reservation.
@@ -90,6 +90,7 @@ weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WE
 set_tests_properties(long_failover_large_transactions PROPERTIES PROCESSORS 3)
 weir_add_python_tests(long_data full data FOLDER data LIMIT 5400 ENVIRONMENT WEIR_LONG=1 ONLY
   file_source lake lake_catalog lake_credentials lake_types lake_upsert postgres_migrations postgres_pipeline postgres_source_faults)
+weir_add_python_tests(data full data FOLDER data STARTING long)
 weir_add_python_tests(long_edits full streaming FOLDER edits SLOTS 2 LIMIT 10800 ENVIRONMENT WEIR_LONG=1)
 weir_add_test(long_node full unit LIMIT 5400 ENVIRONMENT WEIR_LONG=1 COMMAND weir_node_test)
 foreach(folder data failover)

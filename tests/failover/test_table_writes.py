@@ -51,9 +51,11 @@ class TableWritesTest(ClusterTest):
 
     def increment_at(self, nodes):
         self.expect(lambda: nodes[0].query("INSERT INTO t SELECT i, 0 FROM generate_series(1, 6) i"), [])
-        updates = ["UPDATE t SET n = n + 1 WHERE id = 1", "UPDATE t SET n = n + 1"] * ROUNDS
+        upsert = f"INSERT INTO t VALUES (1, 1), ({10 + len(nodes)}, 1) ON CONFLICT (id) DO UPDATE SET n = t.n + 1"
+        updates = ["UPDATE t SET n = n + 1 WHERE id = 1", "UPDATE t SET n = n + 1 WHERE id < 10", upsert] * ROUNDS
         with ThreadPoolExecutor() as pool:
             results = list(pool.map(lambda node: node.psql(*updates), nodes))
         self.assertEqual([done.stderr for done in results], [""] * len(nodes))
         total = ROUNDS * len(nodes)
-        self.assertEqual(nodes[1].query("SELECT n FROM t"), [str(2 * total)] + [str(total)] * 5)
+        self.assertEqual(nodes[1].query("SELECT n FROM t"), [str(3 * total)] + [str(total)] * 6)
+        nodes[1].query("DELETE FROM t WHERE id > 10")

@@ -1,4 +1,4 @@
-"""Installs pinned packages from PyPI and conda-forge below ~/.cache/weir, on their first use."""
+"""Installs pinned packages from PyPI, npm and conda-forge below ~/.cache/weir, on their first use."""
 
 import fcntl
 import hashlib
@@ -33,8 +33,8 @@ def create_environment(home, *options):
     subprocess.run([sys.executable, "-m", "venv", *options, home], check=True)
 
 
-def require(version, *names):
-    """Makes packages from PyPI importable. All have this version, except those that are written as NAME==VERSION."""
+def environment_with(version, *names):
+    """A virtual environment with packages from PyPI. All have this version, except those that are written as NAME==VERSION."""
     packages = [name if "==" in name else f"{name}=={version}" for name in names]
 
     def install(home):
@@ -46,8 +46,26 @@ def require(version, *names):
 
     # Two tests can begin their lists with the same package.
     digest = hashlib.sha256(" ".join(packages).encode()).hexdigest()[:8]
-    home = install_once(f"{names[0]}-{version}-{digest}-{sys.implementation.cache_tag}", install)
-    site.addsitedir(sysconfig.get_path("purelib", "venv", {"base": home}))
+    return install_once(f"{names[0]}-{version}-{digest}-{sys.implementation.cache_tag}", install)
+
+
+def require(version, *names):
+    """Makes the packages of environment_with() importable."""
+    site.addsitedir(sysconfig.get_path("purelib", "venv", {"base": environment_with(version, *names)}))
+
+
+def node_modules(name, folder):
+    """The directory with the npm packages of the lock file in `folder`."""
+
+    def install(home):
+        home.mkdir()
+        for file in ("package.json", "package-lock.json", ".npmrc"):
+            shutil.copyfile(folder / file, home / file)
+        command = ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]
+        subprocess.run(command, cwd=home, stdout=sys.stderr, check=True)
+
+    digest = hashlib.sha256((folder / "package-lock.json").read_bytes()).hexdigest()[:8]
+    return install_once(f"{name}-{digest}", install) / "node_modules"
 
 
 def require_program(package, version, program, cache=None):
