@@ -153,3 +153,12 @@ def http_beside_secure_kafka(cluster, is_short):
     pages.store_and_read(asked, "numbers", 0, PARTITIONS)
     assert asked("GET", "/api/topics/hidden/records")[0] == 403
     assert asked("POST", "/topics/hidden", "{}")[0] == 403
+
+    # Apache Kafka would ignore the privileges and the denials of a role, but it enforces those of a user.
+    def execute(sql):
+        return pages.ask(cluster.guest, pages.basic("admin", "a"), "POST", "/sql", sql)
+
+    assert "does not support roles" in str(execute("CREATE ROLE finance"))
+    granted = execute("GRANT INSERT ON topics.hidden TO USER alice")
+    assert granted[0] == 200, granted
+    eventually(lambda: asked("POST", "/topics/hidden", "{}")[0], 200)

@@ -121,7 +121,7 @@ CREATE VIEW wrong AS SELECT dice_differ() FROM events;
 CREATE FUNCTION this_year() RETURNS int RETURN extract(year FROM now());
 SELECT this_year() = extract(year FROM now());
 --> t
-CREATE VIEW wrong AS SELECT id FROM events WHERE id < this_year();
+CREATE MATERIALIZED VIEW wrong AS SELECT id FROM events WHERE id < this_year();
 --> error: function this_year() reads the current time, so it can only be used in ad hoc queries
 CREATE TABLE wrong (a int DEFAULT answer());
 --> error: invalid default for column "a": user-defined functions are not supported in DEFAULT

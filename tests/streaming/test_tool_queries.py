@@ -12,6 +12,9 @@ NEW_FORMS = (
     "SELECT id FROM t WHERE id >= ALL (SELECT id FROM t)",
     "SELECT id FROM t WHERE id::text LIKE ANY ('{1}')",
     "SELECT id FROM t WHERE (at, at) OVERLAPS (at, at)",
+    "SELECT sum((SELECT max(id) FROM t)) FROM t",
+    "SELECT to_jsonb(id)::json FROM t",
+    "SELECT to_number(id::text, '9') FROM t",
     "SELECT id FROM t INTERSECT ALL SELECT id FROM t",
     "SELECT a FROM t, unnest(ARRAY[id], ARRAY[id]) AS u (a, b)",
     "SELECT id FROM TUMBLE((SELECT * FROM t), at, INTERVAL '1 hour')",
@@ -43,6 +46,9 @@ class ToolQueriesTest(NodeTest):
         path.write_text(json.dumps(catalog))
         node.start()
         self.assertEqual(node.query(counts, "SELECT n, date(2) FROM caller"), ["2|1", "2|3"])
+        for name in ("date", "to_number", "gen_random_uuid"):  # a file of that version loads again
+            node.query(f"CREATE OR REPLACE FUNCTION {name}(a int) RETURNS int RETURN a + 1")
+            self.assertEqual(node.query(f"SELECT {name}(2)"), ["3"])
         for number, form in enumerate(NEW_FORMS):
             with self.subTest(form):
                 self.assertIn("could not be loaded", node.psql(f"SELECT * FROM form_{number}").stderr)
@@ -57,3 +63,18 @@ class ToolQueriesTest(NodeTest):
         node.query("CREATE VIEW ages AS SELECT at, age(at) FROM t")
         self.assertEqual(node.query("SELECT age = age(current_date, at) FROM ages"), ["t"])
         self.assertIn("not allowed in views", node.psql("CREATE MATERIALIZED VIEW m AS SELECT age(at) FROM t").stderr)
+
+    def test_writes_with_joins(self):
+        """Property: a row with several matches is changed, counted and returned once, with or without a primary key."""
+        node = self.start_node()
+        node.query(
+            "CREATE TABLE keyed (id int PRIMARY KEY, n int); CREATE TABLE loose (id int, n int) WITH (append_only = false)"
+        )
+        matches = "(VALUES (1, 10), (1, 10), (2, 20)) AS v (id, n)"
+        for table in ("keyed", "loose"):
+            node.query(f"INSERT INTO {table} VALUES (1, 1), (2, 2), (3, 3)")
+            update = f"UPDATE {table} SET n = {table}.n + v.n FROM {matches} WHERE v.id = {table}.id RETURNING {table}.n"
+            self.assertEqual(sorted(node.query(update)), ["11", "22"])
+            self.assertEqual(node.sql(f"DELETE FROM {table} t USING {matches} WHERE t.id = v.id AND v.n = 10")["tag"], "DELETE 1")
+            self.assertEqual(node.query(f"SELECT * FROM {table} ORDER BY id"), ["2|22", "3|3"])
+        self.assertEqual(node.query("SELECT pg_postmaster_start_time() BETWEEN '2020-01-01' AND now()"), ["t"])

@@ -47,8 +47,9 @@ enum class TypeKind : uint8_t {
 // Marks a bigint as one of PostgreSQL's OID alias types (regclass, regtype ...), which print as the name of the object. Only the
 // sql module can resolve the names.
 //
-// kVector marks an array that prints like int2vector and oidvector: "1 2 3".
-enum class OidAlias : uint8_t { kNone, kRelation, kType, kFunction, kSignature, kSchema, kRole, kVector };
+// kVector marks an array that prints like int2vector and oidvector: "1 2 3". kPlainOid and kNameArray mark the columns of a
+// finished plan that clients receive as oid and name[].
+enum class OidAlias : uint8_t { kNone, kRelation, kType, kFunction, kSignature, kSchema, kRole, kVector, kPlainOid, kNameArray };
 
 struct Type {
   TypeKind kind = TypeKind::kUnknown;

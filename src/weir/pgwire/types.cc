@@ -11,7 +11,6 @@
 #include "weir/columnar/binary_text.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/infinity.h"
-#include "weir/sql/pg_catalog/result_aliases.h"
 
 namespace weir::pgwire {
 namespace {
@@ -140,7 +139,7 @@ void add_array(Writer& out, const columnar::Value& value) {
   bool has_nulls = false;
   for (uint32_t i = 0; i < elements->rows; ++i) has_nulls = has_nulls || elements->is_null(i);
   out.i32(has_nulls ? 1 : 0);
-  out.i32(value.type.oid_alias == sql::kNameArray ? kName : row_of(value.type.element).oid);
+  out.i32(value.type.oid_alias == columnar::OidAlias::kNameArray ? kName : row_of(value.type.element).oid);
   if (elements->rows > 0) {
     out.i32(static_cast<int32_t>(elements->rows));
     out.i32(1);
@@ -151,7 +150,7 @@ void add_array(Writer& out, const columnar::Value& value) {
 
 void add_binary(Writer& out, const columnar::Value& value) {
   const auto whole = [&] { return std::get<int64_t>(value.datum); };
-  if (value.type.oid_alias == sql::kPlainOid) return add_fixed(out, static_cast<uint32_t>(whole()));
+  if (value.type.oid_alias == columnar::OidAlias::kPlainOid) return add_fixed(out, static_cast<uint32_t>(whole()));
   switch (value.type.kind) {
     case TypeKind::kBoolean: return add_fixed(out, static_cast<int8_t>(std::get<bool>(value.datum)));
     case TypeKind::kSmallint: return add_fixed(out, static_cast<int16_t>(whole()));
@@ -294,8 +293,8 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
 }  // namespace
 
 Oid oid_of(const columnar::Type& type) {
-  if (type.oid_alias == sql::kPlainOid) return kOid;
-  if (type.oid_alias == sql::kNameArray) return kNames;
+  if (type.oid_alias == columnar::OidAlias::kPlainOid) return kOid;
+  if (type.oid_alias == columnar::OidAlias::kNameArray) return kNames;
   return type.kind == TypeKind::kArray ? row_of(type.element).array : row_of(type.kind).oid;
 }
 columnar::Type type_of(Oid oid) {
@@ -305,7 +304,7 @@ columnar::Type type_of(Oid oid) {
   return {.kind = oid == kVarchar || oid == kBpchar || oid == kName ? TypeKind::kText : TypeKind::kUnknown};
 }
 int16_t size_of(const columnar::Type& type) {
-  return row_of(type.oid_alias == sql::kPlainOid ? TypeKind::kInteger : type.kind).size;
+  return row_of(type.oid_alias == columnar::OidAlias::kPlainOid ? TypeKind::kInteger : type.kind).size;
 }
 int32_t modifier_of(const columnar::Type& type) {
   if (type.kind != TypeKind::kNumeric || type.precision == 0) return -1;

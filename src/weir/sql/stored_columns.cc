@@ -24,8 +24,12 @@ bool is_wider_type(const columnar::Type& from, const columnar::Type& to, bool is
 Result<std::optional<std::string>> value_for_existing_rows(const SourceText& text, const ColumnDeclaration& column) {
   WEIR_TRY(const columnar::SchemaPtr schema, bind_columns(text, column.name, {column}));
   if (column.is_added) return column.missing.transform([](const Identifier& value) { return value.text; });
-  const Result<columnar::Value> value = default_value(column.default_text, schema->fields.front(), text);
-  if (value) return value->is_null() ? std::nullopt : std::optional(columnar::text_of(*value));
+  const Result<ExpressionPtr> value = default_expression(column.default_text, schema->fields.front(), text);
+  if (value && (*value)->literal() == nullptr) {
+    return text.error_at(column.name.at, SqlState::kFeatureNotSupported, "existing rows cannot get a random default",
+                         "add WHEN MISSING NULL to the column, and fill it with UPDATE");
+  }
+  if (value) return (*value)->literal()->is_null() ? std::nullopt : std::optional(columnar::text_of(*(*value)->literal()));
   return text.error_at(column.name.at, value.error().sql_state(),
                        fmt::format("invalid default for column \"{}\": {}", column.name.text, summary_of(value.error())));
 }

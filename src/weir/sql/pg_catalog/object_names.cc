@@ -174,6 +174,8 @@ Result<int64_t> resolve_oid(OidAlias alias, std::string_view text, const OidMap&
     case OidAlias::kSchema: return schema_oid(text, oids);
     case OidAlias::kRole: return role_oid(text, oids);
     case OidAlias::kVector:
+    case OidAlias::kPlainOid:
+    case OidAlias::kNameArray:
     case OidAlias::kNone: break;
   }
   return fail(SqlState::kInvalidTextRepresentation, fmt::format("invalid input syntax for type oid: \"{}\"", text));
@@ -190,6 +192,8 @@ std::string name_of(OidAlias alias, int64_t number, const OidMap& oids) {
     case OidAlias::kSchema: name = schema_name(number, oids); break;
     case OidAlias::kRole: name = role_name(number, oids); break;
     case OidAlias::kVector:
+    case OidAlias::kPlainOid:
+    case OidAlias::kNameArray:
     case OidAlias::kNone: break;
   }
   return name.empty() ? fmt::format("{}", number) : name;

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "weir/columnar/expression/lookup.h"
-#include "weir/sql/pg_catalog/result_aliases.h"
 #include "weir/sql/pg_catalog/system_relations.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
@@ -76,8 +75,9 @@ Result<PlanPtr> with_catalog_types(PlanPtr plan, const std::vector<CatalogType>&
   columnar::Schema schema = *plan->schema;
   for (size_t i = 0; i < types.size(); ++i) {
     columnar::Type& type = schema.fields[i].type;
-    if (types[i] == CatalogType::kOid && type.kind == columnar::TypeKind::kBigint) type.oid_alias = kPlainOid;
-    if (types[i] == CatalogType::kNames && type.element == columnar::TypeKind::kText) type.oid_alias = kNameArray;
+    if (types[i] == CatalogType::kOid && type.kind == columnar::TypeKind::kBigint) type.oid_alias = columnar::OidAlias::kPlainOid;
+    if (types[i] == CatalogType::kNames && type.element == columnar::TypeKind::kText)
+      type.oid_alias = columnar::OidAlias::kNameArray;
     if (type == plan->schema->fields[i].type) continue;
     WEIR_TRY(map->columns[i], columnar::make_cast(map->columns[i], type));
   }

@@ -230,7 +230,7 @@ bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog);
 // `scope` has the columns of the object or the query.
 void set_catalog_types(Scope& scope, const Object& object);
 void set_catalog_types(Scope& scope, const Query& query);
-// Marks the columns of a finished plan for clients; see pg_catalog/result_aliases.h.
+// Marks the columns of a finished plan for clients; see columnar::OidAlias.
 Result<PlanPtr> with_catalog_types(PlanPtr plan, const std::vector<CatalogType>& types);
 
 // `order` is that of the last relation of the scope, which begins at `first_column`.

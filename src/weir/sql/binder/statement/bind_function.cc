@@ -20,6 +20,24 @@ namespace {
 // A user-defined function would hide the built-in one from the objects that call it, or could never be called.
 bool is_built_in_function(std::string_view name) {
   constexpr std::string_view kSyntax[] = {"try_cast", "rollup", "cube", "proctime", "json_object_of_arrays", "[]", "array"};
+  // Release 0.4.0 lacked these, so files may define them. Such a function takes precedence.
+  constexpr std::string_view kUnreserved[] = {"acldefault",
+                                              "gen_random_uuid",
+                                              "jsonb_concat",
+                                              "jsonb_contained",
+                                              "jsonb_contains",
+                                              "jsonb_delete",
+                                              "jsonb_delete_path",
+                                              "jsonb_exists",
+                                              "jsonb_exists_all",
+                                              "jsonb_exists_any",
+                                              "jsonb_insert",
+                                              "overlaps",
+                                              "pg_postmaster_start_time",
+                                              "pg_stat_get_numscans",
+                                              "to_number",
+                                              "txid_current"};
+  if (is_among(kUnreserved, name) || is_cast_function(name)) return false;
   return is_among(kSyntax, name) || type_of_clock(name) || is_aggregate_name(name) ||
          std::ranges::any_of(system_functions(name), &SystemFunction::is_callable);
 }
