@@ -69,3 +69,28 @@ class EditUpgradeTest(ClusterTest):
             node.sql(statement)
         node.produce_lines("events", numbers(5, 6))
         self.expect_total("kept", 3 + 4 + 6)
+
+    def test_schemas_wait_for_the_upgrade(self):
+        """Fails if a node of the previous release gets a statement that it cannot plan, or if a dotted name loses its rows."""
+        cluster = self.cluster = self.manage(Cluster(weir=os.environ["WEIR_PREVIOUS"])).grow(3)
+        node = cluster[0]
+        node.command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
+        node.produce_lines("events", numbers(1, 3))
+        node.sql(SOURCE + 'CREATE MATERIALIZED VIEW "old.total" AS SELECT sum(n) AS n FROM events')
+        self.expect(lambda: node.query('SELECT * FROM "old.total"'), ["6"])
+        node.command("topic", "delete-records", "events", "--before", "3")
+        statements = (
+            "CREATE SCHEMA old",
+            "CREATE VIEW constant AS SELECT 1 AS n",
+            "CREATE VIEW today AS SELECT current_date, n FROM events",
+            "CREATE VIEW dates AS SELECT date(_timestamp) FROM events",
+        )
+        self.upgrade(node)
+        for statement in statements:
+            self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, statement)
+        self.upgrade(cluster[1])
+        self.upgrade(cluster[2])
+        for statement in statements:
+            self.expect(lambda statement=statement: "CREATE" in node.sql(statement)["tag"], True)
+        node.produce_lines("events", numbers(4, 4))
+        self.expect(lambda: [one.query("SET search_path = old", "SELECT * FROM total") for one in cluster.members], [["10"]] * 3)

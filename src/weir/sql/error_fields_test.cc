@@ -122,14 +122,14 @@ TEST(SqlErrorFields, position_of_an_invalid_literal) {
   expect_position(R"(SELECT a IN ('1', 'x"1"') FROM t)", "'x");
 }
 
-// Property: an outer column in a subquery's ON clause is reported as unsupported. Fails if it is reported as undefined, or if a
-// name that is really undefined is reported as unsupported.
+// Property: an outer column in an ON clause that cannot have one is reported as unsupported. Fails if it is reported as
+// undefined, or if a name that is really undefined is reported as unsupported.
 TEST(SqlErrorFields, outer_reference_in_on_is_unsupported) {
   const auto state_with = [](const std::string& from) {
     return rejection_of("SELECT 1 FROM (SELECT a AS c FROM t) o WHERE EXISTS (SELECT 1 FROM " + from + ")").sql_state();
   };
-  EXPECT_EQ(state_with("t JOIN v ON v.a = o.c"), SqlState::kFeatureNotSupported);
-  EXPECT_EQ(state_with("t LEFT JOIN v ON v.a = t.a AND v.a > c"), SqlState::kFeatureNotSupported);
+  EXPECT_EQ(state_with("t JOIN v ON v.a = o.c"), SqlState::kWarning);  // accepted
+  EXPECT_EQ(state_with("t FULL JOIN v ON v.a = t.a AND v.a > c"), SqlState::kFeatureNotSupported);
   EXPECT_EQ(state_with("t JOIN generate_series(1, t.a) n ON n = o.c"), SqlState::kFeatureNotSupported);
   EXPECT_EQ(state_with("t JOIN v ON v.a = p.c"), SqlState::kUndefinedTable);
   EXPECT_EQ(state_with("t JOIN generate_series(1, t.a) n ON n = z"), SqlState::kUndefinedColumn);
