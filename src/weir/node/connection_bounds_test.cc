@@ -136,10 +136,10 @@ TEST_F(ConnectionBounds, requests_in_memory_are_bounded) {
   broker_->world.run_for(5s);
   const double held = metric("weir_request_bytes_in_memory");
   EXPECT_GE(held, 1 << 20);
-  EXPECT_LE(held, 4 << 20);  // each may have been in the middle of one read
+  EXPECT_LE(held, 5 << 20);  // each may have been in the middle of one read, and one has the overdraft for its 3 MiB
   EXPECT_TRUE(broker_->serves_newcomers());
   broker_->world.run_for(10s);
-  EXPECT_LT(metric("weir_request_bytes_in_memory"), 4 << 20);
+  EXPECT_LE(metric("weir_request_bytes_in_memory"), 5 << 20);
   for (Wire& wire : hoarders) wire.close();
   broker_->world.run_for(15s);  // who waits for room hears of it when the wait is over
   EXPECT_EQ(metric("weir_request_bytes_in_memory"), 0);

@@ -5,7 +5,6 @@
 // Invariants: after any additions and removals, it equals one built from the remaining ACLs, which may contain duplicates.
 #pragma once
 
-#include <functional>
 #include <span>
 #include <string>
 #include <string_view>

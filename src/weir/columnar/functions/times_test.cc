@@ -69,7 +69,7 @@ TEST(Times, types) {
 TEST(Times, rejects_the_current_time) {
   EXPECT_THAT(error_of("now", {}), HasSubstr("column of the event"));
   EXPECT_THAT(error_of("age", {moment("2026-12-18")}), HasSubstr("column of the event"));
-  EXPECT_THAT(error_of(">", {moment("2026-12-18"), quoted("today")}), HasSubstr("column of the event"));
+  EXPECT_THAT(error_of(">", {moment("2026-12-18"), quoted("today")}), HasSubstr("use a column or now()"));
   EXPECT_EQ(result(call("+", {local("epoch"), span("1 day")})), "1970-01-02 00:00:00");
 }
 
