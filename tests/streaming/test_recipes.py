@@ -282,6 +282,51 @@ class RecipesTest(PostgresTest):
         for mail, minute in zip(mails()[::2], (1, 22), strict=True):
             self.assertIn(f"{start + minute * MINUTE:%H:%M:%S}", mail.get_payload(decode=True).decode())
 
+    def test_delayed_delivery(self):
+        """Property: a reminder is written once, at its latest due time. Fails if it is early, or a crash repeats or loses it.
+
+        Also fails if one that was canceled or postponed is written.
+        """
+
+        def delivered():
+            lines = self.node.command("consume", "reminders.due", "--read-committed", "--json").splitlines()
+            return [record for record in map(json.loads, lines) if record["key"].startswith(f"{seconds} ")]
+
+        def expect_delivered(*names):
+            self.eventually(lambda: sorted(record["key"].split()[1] for record in delivered()), sorted(names))
+
+        def insert(name, due):
+            return f"INSERT INTO reminders VALUES ('{seconds} {name}', '{due}')"
+
+        def move(name, due):
+            return f"UPDATE reminders SET due = '{due}' WHERE id = '{seconds} {name}'"
+
+        self.load("delayed-delivery.sql", "reminders", partitions=1)
+        self.eventually(lambda: "reminders.due" in self.node.command("topic", "list").split())
+        # The sink must read the changes before the due time. A slow machine tries again with a longer delay.
+        for seconds in (2, 8, 32, 128):
+            due = datetime.now(UTC).replace(microsecond=0) + timedelta(seconds=seconds)
+            later = due + timedelta(seconds=2)
+            names = ("kept", "canceled", "postponed", "distant")
+            self.node.query(*(insert(name, due) for name in names), insert("advanced", due + DAY), insert("overdue", START))
+            self.eventually(delivered)
+            changes = [move("postponed", later), move("distant", due + DAY), move("advanced", due)]
+            self.node.query(*changes, f"DELETE FROM reminders WHERE id = '{seconds} canceled'", insert("marker", START))
+            self.eventually(lambda: any(record["key"].endswith("marker") for record in delivered()))
+            self.node.stop(signal.SIGKILL)
+            if datetime.now(UTC) < due:
+                break
+            self.node.start()
+        self.eventually(lambda: datetime.now(UTC) > due)
+        self.node.start()
+        expect_delivered("overdue", "marker", "kept", "advanced", "postponed")
+        self.node.restart()
+        self.node.query(insert("last", datetime.now(UTC).replace(microsecond=0) + timedelta(seconds=1)))
+        expect_delivered("overdue", "marker", "kept", "advanced", "postponed", "last")
+        for record in delivered():
+            due = datetime.fromisoformat(json.loads(record["value"])["due"])
+            self.assertGreaterEqual(record["timestamp"], due.timestamp() * 1000)
+
     def test_event_sourcing(self):
         """Property: the view, AS OF and a later view agree with the log. Fails if a version counts twice or is replaced."""
         as_of, turnover = BLOCKS[-2:]
