@@ -262,7 +262,7 @@ class Restore(ClusterTest):
         node.sql("CREATE SINK copies AS SELECT n FROM events WITH (transactional = true)")
         node.produce_lines("events", ['{"n": 1}'])
         self.expect(lambda: len(node.sink_records("copies")), 1)
-        group = json.loads(node.command("group", "list", "--json"))["group"]
+        (group,) = [word for word in node.command("group", "list").split() if word.startswith("weir-copies-")]
         command = [node.weir, "produce", "copies", "--transactional-id", "open", "--transaction-timeout", "10m"]
         pipes = {"text": True, "env": node.environment, "stderr": subprocess.PIPE, "stdout": subprocess.DEVNULL}
         with subprocess.Popen([*command, "-b", node.bootstrap], stdin=subprocess.PIPE, **pipes) as producer:

@@ -42,7 +42,7 @@ class SystemViewsTest(NodeTest):
             listed = f"table_schema = 'weir' AND table_name = '{name}' ORDER BY ordinal_position"
             self.assertEqual(node.query(f"SELECT column_name FROM information_schema.columns WHERE {listed}"), documented)
             node.query(f"SELECT * FROM weir.{name}")
-        self.assertEqual(len(node.query("\\dv weir.*")), 16)
+        self.assertEqual(len(node.query("\\dv weir.*")), 17)
         self.assertIn("is_up|boolean|||", node.query("\\d weir.nodes"))
         self.shows(node, "SELECT port, is_up, is_controller, is_stale FROM weir.nodes", f"{node.port}|t|t|f")
         self.shows(node, "SELECT is_online, size_bytes > 0, usable_bytes <= total_bytes FROM weir.weir.disks", "t|t|t")

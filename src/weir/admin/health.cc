@@ -10,6 +10,7 @@
 #include "weir/admin/quorum.h"
 #include "weir/admin/uncommitted.h"
 #include "weir/base/amounts.h"
+#include "weir/base/retention_readers.h"
 #include "weir/base/sink_id.h"
 
 namespace weir::admin {
@@ -82,7 +83,8 @@ void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {
   for (const std::string& warning : snapshot->warnings) findings.push_back(not_checked("cluster", warning));
   std::map<std::string_view, std::vector<std::string>> unknown;  // by cause
   for (const Group& group : snapshot->groups) {
-    if (is_sink_id(group.name)) continue;  // it consumes nothing
+    if (is_sink_id(group.name)) continue;           // it consumes nothing
+    if (is_sql_reader_group(group.name)) continue;  // its object is checked
     int64_t age_ms = 0;
     int64_t lag = 0;
     for (const auto& [key, partition] : group.partitions) {

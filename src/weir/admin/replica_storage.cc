@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "weir/codec/json_writer.h"
 #include "weir/protocol/describe_log_dirs.h"
 
 namespace weir::admin {
@@ -29,7 +30,12 @@ Task<Result<std::vector<DirectoryStorage>>> read_storage(client::Cluster* cluste
         {{dir.log_dir, dir.error_code != ErrorCode::kNone, 0, dir.total_bytes, dir.usable_bytes, dir.is_cordoned}});
     for (const auto& topic : dir.topics) {
       for (const auto& row : topic.partitions) {
-        if (!row.is_future_key) directories.back().replicas[{topic.name, row.partition_index}] = storage_of(row);
+        if (row.is_future_key) continue;
+        ReplicaStorage& replica = directories.back().replicas[{topic.name, row.partition_index}] = storage_of(row);
+        for (const auto& hold : row.weir_holds) {
+          replica.holds.push_back({hold.reader, hold.next_offset, hold.is_unknown, hold.held_bytes, hold.remaining_ms,
+                                   hold.remaining_bytes, hold.lost_records, hold.last_loss});
+        }
       }
     }
   }
@@ -37,6 +43,16 @@ Task<Result<std::vector<DirectoryStorage>>> read_storage(client::Cluster* cluste
 }
 
 }  // namespace
+
+void RetentionHold::write(codec::JsonWriter& json) const {
+  const auto known = [](int64_t value) { return value < 0 ? std::nullopt : std::optional(value); };
+  json.begin_object().field("reader", reader).field("offset", known(next.value())).field("is_unknown", is_unknown);
+  json.field("held_bytes", held_bytes)
+      .field("remaining_ms", known(remaining_ms))
+      .field("remaining_bytes", known(remaining_bytes));
+  json.field("lost_records", lost_records).field("last_loss", last_loss.empty() ? std::nullopt : std::optional(last_loss));
+  json.end_object();
+}
 
 std::optional<int64_t> ReplicaStorage::retained_bytes() const {
   if (!tier) return local_bytes;

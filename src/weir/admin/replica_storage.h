@@ -10,6 +10,10 @@
 #include "weir/admin/partitions.h"
 #include "weir/client/admin_brokers.h"
 
+namespace weir::codec {
+class JsonWriter;
+}
+
 namespace weir::admin {
 
 // See replication::RemoteStatus.
@@ -25,9 +29,24 @@ struct TierStatus {
   const std::string& first_error() const { return error.empty() ? read_error : error; }
 };
 
+// See replication::HoldStatus.
+struct RetentionHold {
+  std::string reader;
+  Offset next = kNoOffset;
+  bool is_unknown = false;
+  int64_t held_bytes = 0;
+  int64_t remaining_ms = -1;  // like `remaining_bytes`, -1 if it holds nothing or has no such limit
+  int64_t remaining_bytes = -1;
+  int64_t lost_records = 0;
+  std::string last_loss = {};
+
+  void write(codec::JsonWriter& json) const;
+};
+
 struct ReplicaStorage {
   int64_t local_bytes = 0;
   std::optional<TierStatus> tier = {};
+  std::vector<RetentionHold> holds = {};  // only of a leader
 
   // The size to which retention.bytes applies. Records that are both local and tiered count once.
   std::optional<int64_t> retained_bytes() const;

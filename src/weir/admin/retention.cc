@@ -1,11 +1,13 @@
 #include "weir/admin/retention.h"
 
+#include <algorithm>
 #include <charconv>
 #include <string_view>
 
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
+#include "weir/base/retention_readers.h"
 
 namespace weir::admin {
 namespace {
@@ -35,6 +37,17 @@ RetainedTopic retention_limits(const Options& options) {
   return {limit_of(options, "retention.ms"), limit_of(options, "retention.bytes"), {}};
 }
 
+RetainedTopic hold_limits(const Options& options) {
+  const RetainedTopic plain = retention_limits(options);
+  if (plain.retention_ms < 0 && plain.retention_bytes < 0) return plain;
+  // A record is deleted only when it has expired too.
+  const auto later = [](int64_t hold, int64_t retention) { return hold < 0 ? hold : std::max(hold, retention); };
+  return {later(limit_of(options, kHoldTimeOption), plain.retention_ms),
+          later(limit_of(options, kHoldBytesOption), plain.retention_bytes),
+          {},
+          true};
+}
+
 void check_retention(const TopicReader& reader, const RetainedTopic& topic, Findings& findings) {
   int64_t deleted = 0;
   int64_t expiring = 0;
@@ -56,6 +69,8 @@ void check_retention(const TopicReader& reader, const RetainedTopic& topic, Find
          fmt::format("{}, or keep the records longer: weir config set topic {} {}=N",
                      reader.is_group ? "start or add consumers" : "resume it if it is paused or stopped", reader.topic, option)});
   };
+  const std::string_view time_option = topic.is_held ? kHoldTimeOption : "retention.ms";
+  const std::string_view size_option = topic.is_held ? kHoldBytesOption : "retention.bytes";
   if (deleted > 0) {
     findings.push_back({Severity::kWarning, reader.about,
                         fmt::format("retention or delete-records has deleted {} of topic {} that it had not read",
@@ -65,12 +80,12 @@ void check_retention(const TopicReader& reader, const RetainedTopic& topic, Find
                             : "continue with its current state: ALTER ... RESUME; or recreate it from the remaining records"});
   } else if (expiring > 0) {
     warn_near(
-        fmt::format("{} older than {}% of retention.ms={}", records(expiring), kRetentionWarningPercent, topic.retention_ms),
-        "retention.ms");
+        fmt::format("{} older than {}% of {}={}", records(expiring), kRetentionWarningPercent, time_option, topic.retention_ms),
+        time_option);
   } else if (large_partitions > 0) {
-    warn_near(fmt::format("the lag exceeds {}% of retention.bytes={} in {}", kRetentionWarningPercent, topic.retention_bytes,
+    warn_near(fmt::format("the lag exceeds {}% of {}={} in {}", kRetentionWarningPercent, size_option, topic.retention_bytes,
                           counted(large_partitions, "partition")),
-              "retention.bytes");
+              size_option);
   }
 }
 

@@ -21,6 +21,7 @@ struct TopicReader {
   std::string about;  // "group billing", "materialized view revenue"
   std::string topic;
   std::map<PartitionIndex, Offset> next;
+  std::string group = {};  // the name by which weir.retention.readers refers to it
 };
 
 struct RetainedPartition {
@@ -34,10 +35,13 @@ struct RetainedTopic {
   int64_t retention_ms = -1;     // -1 if unlimited
   int64_t retention_bytes = -1;  // per partition; -1 if unlimited
   std::map<PartitionIndex, RetainedPartition> partitions;
+  bool is_held = false;  // the limits are those of a retention hold
 };
 
 // Returns the limits that a topic's options set, without partitions.
 RetainedTopic retention_limits(const Options& options);
+// The same for the readers in weir.retention.readers.
+RetainedTopic hold_limits(const Options& options);
 
 // Adds at most one warning.
 void check_retention(const TopicReader& reader, const RetainedTopic& topic, Findings& findings);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/replica_storage.h"
+#include "weir/base/retention_readers.h"
 #include "weir/base/sink_id.h"
 
 namespace weir::admin {
@@ -26,12 +27,8 @@ class RetentionProbe {
     for (const client::TopicPtr& topic : topics) {
       const auto readers = by_topic.find(topic->name);
       if (readers == by_topic.end() || has_given_up()) continue;
-      const Result<RetainedTopic> retained = co_await describe(topic);
-      if (!retained) {
-        note_failure(fmt::format("topic {}", topic->name), retained.error());
-        continue;
-      }
-      for (const TopicReader* reader : readers->second) check_retention(*reader, *retained, findings_);
+      const Result<void> checked = co_await check_topic(topic, readers->second);
+      if (!checked) note_failure(fmt::format("topic {}", topic->name), checked.error());
     }
     if (failures_ >= kRetentionFailuresMax) {
       findings_.push_back(not_checked("cluster", fmt::format("the retention check ended after {} failures", failures_)));
@@ -52,11 +49,27 @@ class RetentionProbe {
         not_checked(std::move(about), fmt::format("cannot compare consumer offsets with retention: {}", error.describe())));
   }
 
-  // Partitions without a leader are left out; another check reports them.
-  Task<Result<RetainedTopic>> describe(client::TopicPtr topic) {
+  Task<Result<void>> check_topic(client::TopicPtr topic, std::vector<const TopicReader*> readers) {
     const client::Resource resource{client::ResourceType::kTopic, topic->name};
     WEIR_CO_TRY(const auto entries, co_await admin_.describe_configs(resource, patience()));
-    RetainedTopic retained = retention_limits(options_of(entries));
+    const Options options = options_of(entries);
+    const auto list = options.find(kRetentionReadersOption);
+    const RetentionReaders held(list == options.end() ? std::string_view() : std::string_view(list->second));
+    std::map<bool, RetainedTopic> described;  // by whether retention waits for the reader
+    for (const TopicReader* const reader : readers) {
+      const bool is_held = held.covers(reader->group);
+      if (!described.contains(is_held)) {
+        RetainedTopic limits = is_held ? hold_limits(options) : retention_limits(options);
+        WEIR_CO_TRY(RetainedTopic retained, co_await describe(topic, std::move(limits)));
+        described.emplace(is_held, std::move(retained));
+      }
+      check_retention(*reader, described.at(is_held), findings_);
+    }
+    co_return Result<void>();
+  }
+
+  // Partitions without a leader are left out; another check reports them.
+  Task<Result<RetainedTopic>> describe(client::TopicPtr topic, RetainedTopic retained) {
     std::vector<PartitionIndex> led;
     for (const client::Partition& partition : topic->partitions) {
       if (partition.leader != kNoBroker) led.push_back(partition.index);
@@ -103,13 +116,13 @@ class RetentionProbe {
 Task<Findings> check_cluster_retention(client::Cluster* cluster, const GroupsSnapshot* groups, std::vector<TopicReader> readers,
                                        runtime::StopToken stop) {
   for (const Group& group : groups->groups) {
-    if (group.type == "share" || is_sink_id(group.name)) continue;
+    if (group.type == "share" || is_sink_id(group.name) || is_sql_reader_group(group.name)) continue;
     const std::string about = "group " + group.name;
     for (const auto& [key, partition] : group.partitions) {
       if (!partition.committed || !partition.end || *partition.committed >= *partition.end) continue;
       if (partition.has_nothing_to_read && partition.committed >= partition.start) continue;
       if (readers.empty() || readers.back().about != about || readers.back().topic != key.topic)
-        readers.push_back({.is_group = true, .about = about, .topic = key.topic, .next = {}});
+        readers.push_back({.is_group = true, .about = about, .topic = key.topic, .next = {}, .group = group.name});
       readers.back().next[key.index] = *partition.committed;
     }
   }

@@ -9,6 +9,7 @@
 
 #include "weir/admin/group_requests.h"
 #include "weir/base/amounts.h"
+#include "weir/base/retention_readers.h"
 #include "weir/base/sink_id.h"
 #include "weir/base/text.h"
 #include "weir/protocol/describe_configs.h"
@@ -164,7 +165,7 @@ Task<Result<void>> back_up_groups(ClientContext* context, Manifest* manifest) {
   WEIR_CO_TRY(const auto listed, co_await groups.list(context->patience()));
   std::set<std::string> existing;
   for (const client::ListedGroup& group : listed) {
-    if (is_sink_id(group.name)) continue;
+    if (is_sink_id(group.name) || is_sql_reader_group(group.name)) continue;
     existing.insert(group.name);
     const bool is_share = ascii_lower(group.type) == "share";
     const auto offsets = co_await admin::read_group_offsets(&context->cluster, group.name, is_share, context->patience());

@@ -9,6 +9,7 @@
 
 #include "weir/admin/group_requests.h"
 #include "weir/base/amounts.h"
+#include "weir/base/retention_readers.h"
 #include "weir/client/admin_cluster.h"
 #include "weir/command/words.h"
 #include "weir/engine/topic_names.h"
@@ -273,6 +274,7 @@ class TargetCheck {
       if (is_required_option(name) || requested_.contains(name)) continue;
       TopicConfigs one;
       one.emplace(name, value);
+      if (name == kRetentionReadersOption) one.emplace(kHoldTimeOption, "0");  // it is not valid without a limit
       const Result<void> alone = co_await validate(std::move(one));
       if (!alone && !is_rejected_option(alone)) co_return fail(alone.error());
       if (!alone) reasons[name] = fmt::format("{}={}, which this cluster rejects: {}", name, value, alone.error().message());

@@ -121,6 +121,12 @@ runtime::Task<Result<int>> adopt_directories(runtime::Environment& environment, 
   if (args.undo) {
     WEIR_CO_CHECK(co_await node::undo_adoption(environment, report));
     fmt::print("{}: adoption undone; Kafka can start with all records that were written through Weir\n", report.directories.front().path);
+    if (!report.held_topics.empty()) {
+      command::report_warning(fmt::format(
+          "Kafka ignores weir.retention.readers, and deletes the expired records of these topics even if they are unread: {}\n"
+          "to keep them, start Weir again and raise their retention.ms and retention.bytes",
+          fmt::join(report.held_topics, ", ")));
+    }
     if (!report.dead_letter_groups.empty()) {
       command::report_warning(fmt::format(
           "Kafka discards pending dead letters that it cannot write, and these share groups may have some: {}\n"

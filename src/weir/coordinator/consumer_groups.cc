@@ -39,6 +39,7 @@ Result<std::unique_ptr<ConsumerGroup>> ConsumerGroups::create_or_upgrade(const G
 
 Result<consumer::HeartbeatResponse> ConsumerGroups::process(GroupPartition& partition, const std::string& group,
                                                             const consumer::Heartbeat& event) {
+  WEIR_CHECK(check_group_not_reserved(group));
   const GroupEntry* const found = partition.find(group);
   if (found != nullptr && found->is_dead()) return fail(ErrorCode::kCoordinatorNotAvailable);
   ConsumerGroup* current = group_as<ConsumerGroup>(found);

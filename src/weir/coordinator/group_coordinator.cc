@@ -102,6 +102,7 @@ Result<const GroupEntry*> GroupCoordinator::find(std::string_view group) const {
 // Validates a JoinGroup request and returns a classic or consumer group. An empty consumer or streams group becomes classic.
 Result<GroupEntry*> GroupCoordinator::find_or_create_for_join(const std::string& group, const group::Join& event) {
   if (group.empty()) return fail(ErrorCode::kInvalidGroupId);
+  WEIR_CHECK(check_group_not_reserved(group));
   if (event.session_timeout_ms < options_.session_min_ms || event.session_timeout_ms > options_.session_max_ms) {
     return fail(ErrorCode::kInvalidSessionTimeout);
   }

@@ -74,6 +74,10 @@ class GroupCoordinator final : public metadata::MetadataSubscriber, GroupListene
   bool for_each(Visit visit) const {
     return store_.for_each_group(std::move(visit));
   }
+  template <typename Visit>
+  void for_each_loaded_partition(Visit visit) const {
+    store_.for_each_loaded_partition(std::move(visit));
+  }
   // Waits until the current state of a modern group is committed.
   Task<Result<void>> wait_committed(std::string group) const { return store_.wait_committed(std::move(group)); }
   // Deletes a group and its offsets. Errors: kGroupIdNotFound, kNonEmptyGroup.

@@ -2,6 +2,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/internal_topics.h"
+#include "weir/base/retention_readers.h"
 
 namespace weir::coordinator {
 namespace {
@@ -21,6 +22,11 @@ InternalTopicSpec offsets_topic_spec(const Options& options) {
 }
 
 }  // namespace
+
+Result<void> check_group_not_reserved(std::string_view group) {
+  if (!is_sql_reader_group(group)) return {};
+  return fail(ErrorCode::kInvalidGroupId, "group IDs that begin with weir-sql. are reserved for views, sinks and alerts");
+}
 
 GroupStore::GroupStore(RuntimeServices runtime_services, GroupServices services, GroupListener& listener)
     : services_(services),

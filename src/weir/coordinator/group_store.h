@@ -19,6 +19,9 @@
 
 namespace weir::coordinator {
 
+// Errors: kInvalidGroupId for the groups in which SQL objects publish their offsets, which have no members.
+Result<void> check_group_not_reserved(std::string_view group);
+
 class GroupStore {
  public:
   GroupStore(RuntimeServices runtime_services, GroupServices services, GroupListener& listener);
@@ -45,6 +48,14 @@ class GroupStore {
   bool for_each_group(Visit visit) const {
     return runtime_.for_each([&](PartitionIndex, const CoordinatorPartition& partition) {
       for (const auto& [id, entry] : static_cast<const GroupPartition&>(partition).groups()) visit(*entry);
+    });
+  }
+
+  // Calls `visit(PartitionIndex, const GroupPartition&)` for each partition that is loaded.
+  template <typename Visit>
+  void for_each_loaded_partition(Visit visit) const {
+    (void)runtime_.for_each([&](PartitionIndex index, const CoordinatorPartition& partition) {
+      visit(index, static_cast<const GroupPartition&>(partition));
     });
   }
 

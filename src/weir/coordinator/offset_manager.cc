@@ -3,8 +3,10 @@
 #include <set>
 
 #include "weir/base/assert.h"
+#include "weir/base/retention_readers.h"
 #include "weir/coordinator/group/consumer/consumer_group.h"
 #include "weir/coordinator/group/streams/streams_group.h"
+#include "weir/coordinator/held_offsets.h"
 #include "weir/coordinator/mirror_commit.h"
 #include "weir/coordinator/share/share_group.h"
 #include "weir/metadata/mirrors.h"
@@ -128,6 +130,11 @@ ErrorCode OffsetManager::check_commit(GroupEntry& entry, Commit& commit) const {
 }
 
 Task<Result<void>> OffsetManager::commit(Commit commit) {
+  // A reset would not move the object, but could end its retention hold.
+  for (const OffsetChange& change : commit.changes) {
+    if (commit.mirrored_since < 0 && change.value && !change.value->metadata.starts_with(kSqlOffsetMarker))
+      WEIR_CO_CHECK(check_group_not_reserved(commit.group));
+  }
   WEIR_CO_TRY(GroupPartition* const partition, store_.partition_for(commit.group));
   GroupEntry* found = partition->find(commit.group);
   if (found == nullptr) {
@@ -241,6 +248,7 @@ void OffsetManager::expire_group(GroupEntry& entry, std::vector<std::string>& gr
       expired(entry.state, entry.offsets, services_.options.retention_ms, services_.environment.clock.wall_ms());
   if (entry.modern != nullptr)
     std::erase_if(due, [&](const OffsetPlace& place) { return entry.modern->is_subscribed_to(place.topic); });
+  std::erase_if(due, [&](const OffsetPlace& place) { return is_held_offset(services_.context.image(), place.topic, id); });
   WEIR_ASSERT(due.size() <= entry.offsets.count(), id, due.size(), entry.offsets.count());
   const bool deletes_group = due.size() == entry.offsets.count() && !entry.offsets.has_undecided() && !entry.has_members() &&
                              entry.state.pending_members.empty();

@@ -58,6 +58,7 @@ Result<const share::ShareGroup*> ShareGroups::find(const std::string& group) con
 
 // On success the entry holds a share group.
 Result<GroupEntry*> ShareGroups::entry_of(const std::string& group, bool may_create) {
+  if (may_create) WEIR_CHECK(check_group_not_reserved(group));
   WEIR_TRY(GroupPartition* const partition, store_.partition_for(group));
   GroupEntry* const found = partition->find(group);
   if (found != nullptr && found->is_dead()) return fail(ErrorCode::kCoordinatorNotAvailable);

@@ -10,6 +10,7 @@ namespace weir::coordinator {
 
 Result<streams::Decision> StreamsGroups::process(GroupPartition& partition, const streams::Heartbeat& event) {
   const std::string& group = event.request.group_id;
+  WEIR_CHECK(check_group_not_reserved(group));
   const GroupEntry* const found = partition.find(group);
   if (found != nullptr && found->is_dead()) return fail(ErrorCode::kCoordinatorNotAvailable);
   streams::StreamsGroup* current = group_as<streams::StreamsGroup>(found);

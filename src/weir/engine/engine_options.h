@@ -33,6 +33,8 @@ struct EngineOptions {
   int standbys = 1;         // weir.sql.standbys
   // Identifies `dir`, and its snapshots, in the catalog's record of imports. If empty, the member's name does.
   std::string directory_id = {};
+  // Distinguishes these objects from others on the same cluster, in the groups weir-sql.NAME. If empty, there are no such groups.
+  std::string publisher = {};
   streams::PlantedBug planted = streams::PlantedBug::kNone;
 
   std::string member_name() const { return membership ? std::to_string(membership->node.value()) : member; }

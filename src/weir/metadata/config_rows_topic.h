@@ -85,6 +85,12 @@ inline constexpr ConfigOption kTopicRows[] = {
      kHonoured, "Allow a replica outside the ISR to become leader as a last resort, which can lose data."},
     {"weir.flush.on.ack", kString, "true", one_of("auto,true,false"), kClusterWide,
      kHonoured, "Flush to disk before acknowledging acks=all; auto does so for transactions, for SQL's output, and while fewer than three replicas are in sync."},
+    {"weir.retention.hold.max.bytes", kLong, "-1", at_least(-1), kClusterWide,
+     kHonoured, "Size of a partition beyond which retention no longer waits for readers; -1 means no limit."},
+    {"weir.retention.hold.max.ms", kLong, "-1", at_least(-1), kClusterWide,
+     kHonoured, "Age of records beyond which retention no longer waits for readers; -1 means no limit."},
+    {"weir.retention.readers", kList, "", list_of("", true), kClusterWide,
+     kHonoured, "Groups for which retention waits, by name or as a prefix followed by *. Requires one of the two limits."},
 };
 // clang-format on
 

@@ -101,6 +101,7 @@ Result<void> check_not_mirrored(const MetadataImage& image, Uuid topic_id) {
 }
 
 bool is_mirrored_option(std::string_view name) {
+  if (name.starts_with("weir.retention.")) return true;  // a promotion must not delete the records that the source held
   for (const std::string_view prefix : {"remote.", "local.", "weir.", "leader.", "follower.", "unclean.", "min.insync."}) {
     if (name.starts_with(prefix)) return false;
   }

@@ -52,6 +52,7 @@ struct AdoptReport {
   bool is_running = false;  // a server has locked one of the directories
   bool has_mirrors = false;
   std::vector<std::string> dead_letter_groups;  // share groups that have a dead-letter topic
+  std::vector<std::string> held_topics;         // those with weir.retention.readers
   size_t brokers = 0;
   size_t topics_in_metadata = 0;
   Offset metadata_end{0};

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/base/retention_readers.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/dead_letter_config.h"
 #include "weir/metadata/mirrors.h"
@@ -21,6 +22,8 @@ void judge_topics(const metadata::MetadataImage& image, AdoptReport& report) {
   for (const auto& [name, topic] : image.topics_by_name) {
     const metadata::ConfigMap& overrides = image.topic_config(name);
     if (const std::string* value = overrides.find("remote.storage.enable"); value != nullptr && *value == "true") tiered.push_back(name);
+    const std::string* const readers = overrides.find(kRetentionReadersOption);
+    if (readers != nullptr && !RetentionReaders(*readers).entries().empty()) report.held_topics.push_back(name);
     for (const auto& [index, partition] : topic->partitions) {
       const bool mine = partition->replicas.size() == 1 && partition->replicas.front() == report.node_id;
       if (!mine && (elsewhere.empty() || elsewhere.back() != name)) elsewhere.push_back(name);

@@ -11,6 +11,7 @@
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/quorum_waits.h"
+#include "weir/node/reader_positions.h"
 #include "weir/node/recovery/declared_snapshot.h"
 #include "weir/node/tier_store.h"
 #include "weir/tier/tier_manager.h"
@@ -309,7 +310,13 @@ void Broker::report_full_directories() {
 Task<void> Broker::watch_disk_space(Broker* self) {
   runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
-  while (co_await runtime::sleep_until(executor, executor.now() + kDiskSpaceCheck, stop)) self->report_full_directories();
+  CoordinatorPositions positions(*self->services_);
+  const int64_t reserve_bytes = self->context_.options.logs.disk_reserve_bytes;
+  while (co_await runtime::sleep_until(executor, executor.now() + kDiskSpaceCheck, stop)) {
+    self->report_full_directories();
+    co_await self->directories_.partitions().holds().relieve_disks(&positions, reserve_bytes, stop);
+    co_await self->directories_.partitions().holds().refresh_statuses(&positions, stop);
+  }
 }
 
 Task<Result<void>> Broker::join_cluster() {
@@ -350,9 +357,11 @@ Task<void> Broker::expire_records(Broker* self) {
   runtime::Executor& executor = self->context_.environment.executor;
   const runtime::StopToken stop = self->background_stop_.token();
   const NodeOptions& options = self->context_.options;
+  CoordinatorPositions positions(*self->services_);
   Duration pause = options.first_retention_check;
   while (co_await runtime::sleep_until(executor, executor.now() + std::exchange(pause, options.retention_check), stop)) {
     co_await self->directories_.partitions().apply_retention(stop);
+    co_await self->directories_.partitions().holds().apply(&positions, stop);
   }
 }
 

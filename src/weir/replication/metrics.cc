@@ -3,6 +3,7 @@
 #include <map>
 
 #include "weir/base/metric_text.h"
+#include "weir/replication/retention_holds.h"
 
 namespace weir::replication {
 namespace {
@@ -57,6 +58,7 @@ void add_metrics(std::string& text, const PartitionManager& partitions) {
   add_metric(text, "kafka_server_followerreplication_byte_rate", "gauge", "Bytes per second fetched for throttled replicas.", fetched);
   add_traffic(text, partitions);
   add_logs(text, partitions);
+  partitions.holds().add_metrics(text);
 }
 
 }  // namespace weir::replication

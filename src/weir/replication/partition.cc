@@ -76,6 +76,7 @@ void Partition::configure(const PartitionConfig& config) {
   rules_ = config.rules;
   record_bytes_max_ = config.record_bytes_max;
   mirror_ = config.mirror;
+  hold_policy_ = config.hold;
   commit_rules_.min_insync_replicas = config.min_insync_replicas;
   commit_rules_.lag_max = config.lag_max;
   if (follower_state_ != nullptr) follower_state_->set_required(is_required_follower());

@@ -147,6 +147,8 @@ class Partition final : private storage::LogObserver {
   void configure(const PartitionConfig& config);
   const record::ValidationRules& rules() const { return rules_; }
   std::optional<int32_t> record_bytes_max() const { return record_bytes_max_; }
+  // Null unless retention waits for readers. RetentionHolds then applies it.
+  const std::shared_ptr<const HoldPolicy>& hold_policy() const { return hold_policy_; }
   // Called on topic deletion or shutdown. All waiting and later requests fail with `reason`.
   void retire(ErrorCode reason);
   // Waits until no PartitionRef is left. Call only after retire().
@@ -335,6 +337,7 @@ class Partition final : private storage::LogObserver {
   std::unique_ptr<FollowerState> follower_state_;
   std::shared_ptr<RemoteLog> remote_;
   std::shared_ptr<const MirrorTopic> mirror_;
+  std::shared_ptr<const HoldPolicy> hold_policy_;
   bool awaits_remote_ = false;
   bool is_in_isr_ = true;
   bool truncating_ = false;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/metadata/mirrors.h"
+#include "weir/replication/retention_holds.h"
 
 namespace weir::replication {
 namespace {
@@ -20,6 +21,15 @@ int level_of(const metadata::TopicConfig& config, std::optional<codec::Compressi
     case codec::Compression::kZstd: return config.compression_zstd_level;
     default: return 0;
   }
+}
+
+std::shared_ptr<const HoldPolicy> hold_policy_of(const metadata::ConfigContext& context, const metadata::ConfigMap& overrides) {
+  const std::string* const list = overrides.find(kRetentionReadersOption);
+  if (list == nullptr) return nullptr;
+  HoldPolicy policy{RetentionReaders(*list),
+                    {effective_topic_number(context, overrides, kHoldTimeOption),
+                     effective_topic_number(context, overrides, kHoldBytesOption)}};
+  return policy.readers.entries().empty() ? nullptr : std::make_shared<const HoldPolicy>(std::move(policy));
 }
 
 }  // namespace
@@ -59,6 +69,7 @@ PartitionConfig partition_config(const metadata::ConfigContext& context, const m
                      .lag_ms_min = config.min_compaction_lag_ms,
                      .lag_ms_max = config.max_compaction_lag_ms,
                      .delete_retention_ms = config.delete_retention_ms};
+  result.hold = hold_policy_of(context, context.image.topic_config(topic.name));
   result.min_insync_replicas = config.min_insync_replicas;
   result.flush_on_ack = flush_policy(context, topic);
   result.lag_max = storage::duration_of_ms(effective_broker_number(context, "replica.lag.time.max.ms"));

@@ -16,6 +16,8 @@ struct MirrorTopic;
 
 namespace weir::replication {
 
+struct HoldPolicy;  // retention_holds.h
+
 struct PartitionConfig {
   storage::LogOptions log;
   record::ValidationRules rules;    // for what clients produce
@@ -26,6 +28,7 @@ struct PartitionConfig {
   metadata::FlushOnAck flush_on_ack = metadata::FlushOnAck::kAuto;
   std::shared_ptr<const MirrorTopic> mirror = nullptr;  // set while the topic is read-only
   std::optional<int32_t> record_bytes_max = std::nullopt;  // max.decompressed.message.bytes, unless it is the default
+  std::shared_ptr<const HoldPolicy> hold = nullptr;        // set if retention waits for readers
 };
 
 PartitionConfig partition_config(const metadata::ConfigContext& context, const metadata::Topic& topic);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/replication/mirror_truncation.h"
+#include "weir/replication/retention_holds.h"
 
 namespace weir::replication {
 
@@ -12,22 +13,25 @@ namespace {
 
 constexpr size_t kRetentionPerTurn = 16;   // partitions looked at before others run: some microseconds each
 
-Task<void> retain(runtime::Environment& environment, Partition& partition) {
-  const std::shared_ptr<RemoteLog> remote = partition.remote();
-  Task<Result<int>> removal = remote != nullptr ? remote->apply_retention()
-                                                : partition.log().apply_retention(partition.high_watermark(), environment.clock.wall_ms());
+}  // namespace
+
+Task<void> apply_retention_to(runtime::Environment* environment, Partition* partition, storage::RetentionHold* hold) {
+  const std::shared_ptr<RemoteLog> remote = partition->remote();
+  Task<Result<int>> removal =
+      remote != nullptr ? remote->apply_retention(hold)
+                        : partition->log().apply_retention(partition->high_watermark(), environment->clock.wall_ms(), hold);
   const Result<int> removed = co_await std::move(removal);
   if (removed) co_return;   // the log has said what went, and why
-  const storage::TopicPartition& name = partition.name();
-  environment.log.warning("cannot apply retention to {}-{}: {}", name.topic, name.partition, removed.error().describe());
+  const storage::TopicPartition& name = partition->name();
+  environment->log.warning("cannot apply retention to {}-{}: {}", name.topic, name.partition, removed.error().describe());
 }
-
-}  // namespace
 
 PartitionManager::PartitionManager(runtime::Environment& environment, storage::LogManager& logs, metadata::StaticConfig static_config,
                                    BrokerId self, std::shared_ptr<const auth::Identity> identity)
     : environment_(environment), logs_(logs), static_config_(std::move(static_config)), self_(self),
-      replication_(environment, *this, logs, static_config_, self, std::move(identity)), moves_(environment, *this, logs, replication_) {}
+      replication_(environment, *this, logs, static_config_, self, std::move(identity)),
+      moves_(environment, *this, logs, replication_),
+      holds_(std::make_unique<RetentionHolds>(environment, *this)) {}
 
 PartitionManager::~PartitionManager() = default;
 
@@ -167,7 +171,7 @@ Task<void> PartitionManager::apply_retention(runtime::StopToken stop) {
     for (size_t i = 0; i < count && !stop.stop_requested(); ++i) {
       if (++looked_at % kRetentionPerTurn == 0) co_await runtime::yield(environment_.executor);
       const PartitionRef partition = find(topic, PartitionIndex(static_cast<int32_t>(i)));
-      if (partition) co_await retain(environment_, *partition);
+      if (partition && partition->hold_policy() == nullptr) co_await apply_retention_to(&environment_, &*partition, nullptr);
     }
   }
 }
@@ -312,6 +316,7 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
   const std::vector<PartitionIndex> indexes = partitions_to_update(delta, *described, self_);
   if (indexes.empty()) co_return;
   const PartitionConfig config = config_of(*image, *described);
+  if (config.hold != nullptr) holds_->activate();
   const metadata::ConfigMap& overrides = image->topic_config(described->name);
   const auto throttled = [&](std::string_view option) {
     const std::string* const replicas = overrides.find(std::string(option));

@@ -27,6 +27,11 @@
 
 namespace weir::replication {
 
+class RetentionHolds;
+
+// Applies retention to one partition, and logs a failure. `hold` may be null.
+runtime::Task<void> apply_retention_to(runtime::Environment* environment, Partition* partition, storage::RetentionHold* hold);
+
 class PartitionManager final : public metadata::MetadataSubscriber {
  public:
   // `identity` is for brokers that ask who comes.
@@ -63,8 +68,9 @@ class PartitionManager final : public metadata::MetadataSubscriber {
   // A log that LogManager::load() had left is there now: its partition is served, or set aside when it is not ours any more.
   runtime::Task<void> on_recovered(storage::TopicPartition partition);
 
-  // What retention no longer protects goes, partition by partition, until `stop`.
+  // What retention no longer protects goes, partition by partition, until `stop`. Partitions with a hold are left to holds().
   runtime::Task<void> apply_retention(runtime::StopToken stop);
+  RetentionHolds& holds() const { return *holds_; }
 
   // Tries again to make the logs that could not be made: a disk that was full may have space now.
   runtime::Task<void> try_failed_again();
@@ -137,6 +143,7 @@ class PartitionManager final : public metadata::MetadataSubscriber {
   RemoteLogs* remote_logs_ = nullptr;
   Replication replication_;
   LogMoves moves_;
+  std::unique_ptr<RetentionHolds> holds_;
 };
 
 }  // namespace weir::replication

@@ -52,7 +52,7 @@ class RemoteLog {
   virtual RemoteStatus status() const = 0;
 
   // Replaces storage::Log::apply_retention(). Does not wait for the object store.
-  virtual runtime::Task<Result<int>> apply_retention() = 0;
+  virtual runtime::Task<Result<int>> apply_retention(storage::RetentionHold* hold) = 0;
   // The leader has the follower's next record only in tiered storage.
   virtual void on_offset_moved() = 0;
   // The follower has all committed records.

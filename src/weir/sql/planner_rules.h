@@ -86,6 +86,7 @@ struct PlannerRules {
   bool has_table_changes = version >= 6;    // added columns, indexes on tables, and ASC or DESC in an index
   bool has_notify_existing = version >= 7;  // an option of alerts
   bool has_schemas = version >= 7;          // the columns of schema.name are also qualified by the name alone
+  bool has_hold_view = version >= 7;        // weir.retention_holds
   bool has_tool_queries = version >= 7;     // the forms that ORMs and SQL editors send, such as date(x)
 
   // Rules that only add a check: an earlier version accepts the statement, so that its stored objects still load.

@@ -31,6 +31,8 @@ mirrors=16312 mirror:text source:text state:text topics:int4 lag_records error:t
 mirror_partitions=16313 topic:text partition:int4 mirror:text state:text end_offset source_end_offset lag_records error:text
   warning:text is_stale:bool
 mirror_skipped=16314 mirror:text kind:text name:text reason:text needs_attention:bool is_stale:bool
+retention_holds=16315 topic:text partition:int4 reader:text committed_offset held_bytes remaining_time:interval remaining_bytes
+  lost_records last_loss:text is_stale:bool
 firings=16320 alert:text firing_id:text kind:text state:text key:jsonb data:jsonb triggered_at:timestamptz due_at:timestamptz
   updated_at:timestamptz resolved_at:timestamptz reported_in:text error:text
 deliveries=16321 alert:text firing_id:text number:int4 message_id:text kind:text channel:text recipient:text subject:text
@@ -70,7 +72,7 @@ bool reads_firings(const Catalog& catalog, std::vector<std::string> names, ReadD
 
 size_t system_view_key_size(std::string_view name) {
   if (is_firing_view(name)) return name == kFiringsView ? 2 : 3;
-  if (name == "weir.consumer_lag" || name == "weir.mirror_skipped") return 3;
+  if (name == "weir.consumer_lag" || name == "weir.mirror_skipped" || name == kRetentionHoldsView) return 3;
   return name == "weir.partitions" || name == "weir.disks" || name == "weir.watermarks" || name == "weir.mirror_partitions" ? 2
                                                                                                                             : 1;
 }

@@ -25,6 +25,8 @@ inline constexpr std::string_view kViewsWithWatermarks = "weir.views#2";
 inline std::string_view system_view_of_leaf(std::string_view leaf) { return leaf == kViewsWithWatermarks ? "weir.views" : leaf; }
 ObjectPtr views_without_watermarks();
 
+inline constexpr std::string_view kRetentionHoldsView = "weir.retention_holds";
+
 // These two have no is_stale, and the permissions of the alerts instead of that on the cluster.
 inline constexpr std::string_view kFiringsView = "weir.firings";
 inline constexpr std::string_view kDeliveriesView = "weir.deliveries";

@@ -121,9 +121,10 @@ Task<Result<void>> Log::truncate_to(Offset offset) {
 Task<Result<void>> Log::truncate_fully_and_start_at(Offset offset) {
   return ask([=](Core& core) { return core.truncate_fully_and_start_at(offset); });
 }
-Task<Result<int>> Log::apply_retention(Offset high_watermark, TimestampMs now) {
-  return ask([=](Core& core) { return core.apply_retention(high_watermark, now); });
+Task<Result<int>> Log::apply_retention(Offset high_watermark, TimestampMs now, RetentionHold* hold) {
+  return ask([=](Core& core) { return core.apply_retention(high_watermark, now, hold); });
 }
+int64_t Log::expedite_deletions() { return core_->remover().expedite(); }
 Task<Result<void>> Log::flush() {
   return ask([=](Core& core) { return core.flush(); });
 }

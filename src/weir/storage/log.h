@@ -236,7 +236,9 @@ class Log {
   Task<Result<void>> truncate_fully_and_start_at(Offset offset);
   // Moves the log start over segments that retention.ms or retention.bytes no longer protect, all below `high_watermark`;
   // returns how many. They are removed in the background, as above.
-  Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now);
+  Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now, RetentionHold* hold = nullptr);
+  // The segments below the local start offset leave the disk without file.delete.delay.ms. Returns their size.
+  int64_t expedite_deletions();
 
   // Syncs everything appended so far, with indexes and epochs, so that recovery_point() reaches end_offset().
   Task<Result<void>> flush();

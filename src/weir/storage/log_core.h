@@ -50,7 +50,7 @@ class Log::Core final {
   // Removes the producer state from before LogOptions::promotion_epoch, which a snapshot or a replay may have restored.
   void forget_mirrored_producers();
   Task<Result<void>> advance_start_offset(Offset offset, Offset high_watermark, Deadline deadline);
-  Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now);
+  Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now, RetentionHold* hold);
   Task<Result<void>> truncate_to(Offset offset);
   Task<Result<void>> truncate_fully_and_start_at(Offset offset, const TieredHistory* history = nullptr);
   Task<Result<void>> set_tiered(bool is_tiered);

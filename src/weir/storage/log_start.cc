@@ -50,7 +50,7 @@ Task<Result<std::vector<SegmentSummary>>> Log::Core::summarize(const SegmentList
   co_return summaries;
 }
 
-Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs now) {
+Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs now, RetentionHold* hold) {
   WEIR_CO_CHECK(context_.status.check_open());
   WEIR_CO_CHECK(co_await context_.maintenance.acquire(context_.executor()));
   const runtime::HeldPermit lock(context_.maintenance);
@@ -61,7 +61,7 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
   WEIR_CO_TRY(std::vector<SegmentSummary> summaries, co_await summarize(segments));
   const std::vector<RetentionRule> rules =
       expired_segments(summaries, context_.options, context_.offsets.start, high_watermark, now);
-  size_t count = rules.size();
+  size_t count = hold == nullptr ? rules.size() : hold->limit(summaries, rules.size());
   if (count == 0) co_return 0;
   for (size_t i = 0; i < count; ++i) {
     if (rules[i] == RetentionRule::kTime) summaries[i].written_ms = co_await segments[i]->last_write_ms();

@@ -26,6 +26,14 @@ enum class RetentionRule : uint8_t { kTime, kSize, kLogStart };
 std::vector<RetentionRule> expired_segments(std::span<const SegmentSummary> segments, const LogOptions& options, Offset log_start,
                                             Offset high_watermark, TimestampMs now);
 
+// Postpones the deletion of expired segments; see retention_hold.h.
+class RetentionHold {
+ public:
+  virtual ~RetentionHold() = default;
+  // Returns how many of the `expired` oldest segments are deleted.
+  virtual size_t limit(std::span<const SegmentSummary> segments, size_t expired) = 0;
+};
+
 struct RemovalMessage {
   std::string text;
   bool is_warning = false;  // records had expired on arrival, so their deletion is probably unexpected

@@ -63,18 +63,32 @@ Task<Result<void>> SegmentRemover::remove_first() {
 }
 
 void SegmentRemover::unlink_later(std::shared_ptr<Segment> segment) {
-  tasks_.spawn(&SegmentRemover::unlink_after_delay, &context_, std::move(segment));
+  tasks_.spawn(&SegmentRemover::unlink_after_delay, this, std::move(segment));
 }
 
-Task<void> SegmentRemover::unlink_after_delay(LogContext* context, std::shared_ptr<Segment> segment) {
+int64_t SegmentRemover::expedite() {
+  expedited_below_ = context_.offsets.local_start();
+  delayed_.notify_all();
+  int64_t bytes = unlinking_bytes_;
+  for (size_t i = running_ ? removable_count() : 0; i > 0; --i) bytes += segments_[i - 1]->size_bytes();
+  return bytes;
+}
+
+Task<void> SegmentRemover::unlink_after_delay(SegmentRemover* self, std::shared_ptr<Segment> segment) {
+  LogContext* const context = &self->context_;
   runtime::Executor& executor = context->executor();
-  const Duration delay = duration_of_ms(context->options.file_delete_delay_ms);
-  const Result<void> waited = co_await runtime::sleep_until(executor, executor.now() + delay, context->stop.token());
-  if (!waited) co_return;  // the log is closing; the next load deletes .deleted files
+  const int64_t bytes = segment->size_bytes();
+  self->unlinking_bytes_ += bytes;
+  if (segment->base_offset() >= self->expedited_below_) {
+    const Deadline due = Deadline::at(executor.now() + duration_of_ms(context->options.file_delete_delay_ms));
+    (void)co_await self->delayed_.wait(executor, due, context->stop.token());
+  }
+  if (context->stop.stop_requested()) co_return;  // the log is closing; the next load deletes .deleted files
   runtime::Semaphore& deletions = context->services.directory.deletions();
   if (!co_await deletions.acquire(executor, 1, Deadline::never(), context->stop.token())) co_return;
   const runtime::HeldPermit permit(deletions);
   const Result<void> removed = co_await segment->remove_files();
+  self->unlinking_bytes_ -= bytes;
   if (!removed) context->logger().warning("log {}: {}", context->path(), removed.error().describe());
 }
 

@@ -15,6 +15,7 @@
 
 #include "weir/base/error.h"
 #include "weir/runtime/task_group.h"
+#include "weir/runtime/wait_queue.h"
 #include "weir/storage/log_context.h"
 #include "weir/storage/producer_snapshots.h"
 #include "weir/storage/segment_list.h"
@@ -35,17 +36,22 @@ class SegmentRemover {
   void start();
   // Unlinks the files of a segment that has left the list, after file.delete.delay.ms.
   void unlink_later(std::shared_ptr<Segment> segment);
+  // Ends that delay for the segments below the local start offset. Returns the size of those that are still on the disk.
+  int64_t expedite();
 
  private:
   static Task<void> run(SegmentRemover* self);
   Task<Result<void>> remove_first();
-  static Task<void> unlink_after_delay(LogContext* context, std::shared_ptr<Segment> segment);
+  static Task<void> unlink_after_delay(SegmentRemover* self, std::shared_ptr<Segment> segment);
 
   LogContext& context_;
   SegmentList& segments_;
   ProducerSnapshots& snapshots_;
   runtime::TaskGroup& tasks_;
   bool running_ = false;
+  Offset expedited_below_ = kNoOffset;
+  int64_t unlinking_bytes_ = 0;
+  runtime::WaitQueue delayed_;
 };
 
 }  // namespace weir::storage

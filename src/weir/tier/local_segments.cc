@@ -64,11 +64,13 @@ Task<Result<Offset>> LocalSegments::expired_end(ReplicaRole role, const Manifest
   co_return count == 0 ? kNoOffset : segments[count - 1].next_offset;
 }
 
-Task<Result<int>> LocalSegments::apply_retention(ReplicaRole role, std::shared_ptr<const Manifest> manifest) {
+Task<Result<int>> LocalSegments::apply_retention(ReplicaRole role, std::shared_ptr<const Manifest> manifest,
+                                                 storage::RetentionHold* hold) {
   WEIR_CO_TRY(const PartitionRef partition, role.pin());
   storage::Log& log = partition->log();
   WEIR_CO_TRY(std::vector<SegmentSummary> segments, co_await log.summarize_segments());
   WEIR_CO_CHECK(role.pin());
+  if (hold == nullptr && partition->hold_policy() != nullptr) co_return 0;
   storage::LogOptions options = log.options();
   const Offset start = log.start_offset();
   if (manifest != nullptr && manifest->end() >= log.local_start_offset())
@@ -76,8 +78,8 @@ Task<Result<int>> LocalSegments::apply_retention(ReplicaRole role, std::shared_p
   else if (start < log.local_start_offset())
     options.retention_ms = -1;  // the tiered records may have later timestamps than the local ones
   const Offset below = std::min(partition->high_watermark(), segments.back().base_offset);
-  const std::vector<storage::RetentionRule> rules =
-      storage::expired_segments(segments, options, start, below, env_.clock.wall_ms());
+  std::vector<storage::RetentionRule> rules = storage::expired_segments(segments, options, start, below, env_.clock.wall_ms());
+  if (hold != nullptr) rules.resize(hold->limit(segments, rules.size()));
   if (rules.empty()) co_return 0;
   for (const storage::RemovalMessage& message : storage::describe_removal(segments, rules, options, start))
     env_.log.info("log {}: {}", log.path(), message.text);

@@ -45,7 +45,9 @@ class LocalSegments {
   // The new local start offset by local.retention.*, or kNoOffset. With a manifest, it is limited to the uploaded records.
   Task<Result<Offset>> expired_end(ReplicaRole role, const Manifest* manifest);
   // Applies retention.ms and retention.bytes. `manifest` is null if it is not known. Returns the number of expired segments.
-  Task<Result<int>> apply_retention(ReplicaRole role, std::shared_ptr<const Manifest> manifest);
+  // Without `hold`, it deletes nothing from a partition whose retention waits for readers.
+  Task<Result<int>> apply_retention(ReplicaRole role, std::shared_ptr<const Manifest> manifest,
+                                    storage::RetentionHold* hold = nullptr);
 
  private:
   size_t count_expired(std::vector<storage::SegmentSummary> segments, Offset below) const;

@@ -161,9 +161,9 @@ Task<void> TieredPartition::run(std::shared_ptr<TieredPartition> self) {
 }
 
 // Followers take the log start offset from their leader.
-Task<Result<int>> TieredPartition::apply_retention() {
+Task<Result<int>> TieredPartition::apply_retention(storage::RetentionHold* hold) {
   if (partition_ == nullptr || !partition_->is_leader() || recovery_ != Recovery::kNone) co_return 0;
-  co_return co_await synchronizer_.local().apply_retention(current_role(), manifest_);
+  co_return co_await synchronizer_.local().apply_retention(current_role(), manifest_, hold);
 }
 
 Result<bool> TieredPartition::has_manifest() {

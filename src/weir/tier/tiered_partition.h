@@ -33,7 +33,7 @@ class TieredPartition final : public replication::RemoteLog,
                                                                        Deadline deadline) override;
   Task<Result<replication::RemoteExtent>> extent(Deadline deadline) override;
   replication::RemoteStatus status() const override;
-  Task<Result<int>> apply_retention() override;
+  Task<Result<int>> apply_retention(storage::RetentionHold* hold) override;
   void on_offset_moved() override;
   void on_caught_up() override;
   void close() override;

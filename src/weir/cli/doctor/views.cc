@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/loopback.h"
+#include "weir/base/retention_readers.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/doctor/dead_letters.h"
 #include "weir/cli/doctor/log_directories.h"
@@ -143,7 +144,8 @@ std::vector<TopicReader> view_readers(const codec::JsonValue& list, const std::v
           Offset(integer_field_of(row, "offset"));
     }
     const std::string about = fmt::format("{} {}", text_field_of(object, "kind"), text_field_of(object, "name"));
-    for (auto& [topic, next] : by_topic) readers.push_back({false, about, topic, std::move(next)});
+    const std::string group = fmt::format("{}{}", kSqlReaderPrefix, text_field_of(object, "name"));
+    for (auto& [topic, next] : by_topic) readers.push_back({false, about, topic, std::move(next), group});
   }
   return readers;
 }

@@ -6,6 +6,7 @@
 #include "weir/admin/mirror_health.h"
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
+#include "weir/base/retention_readers.h"
 #include "weir/cli/mirror/mirror.h"
 #include "weir/client/topic_mirror.h"
 #include "weir/codec/json_writer.h"
@@ -21,11 +22,11 @@ using client::TopicPtr;
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::OptionList;
-using command::Table;
 using command::find_topic;
 using command::json_string;
+using command::OptionList;
 using command::run_client;
+using command::Table;
 using runtime::Task;
 
 namespace {
@@ -36,6 +37,7 @@ usage: weir topic describe NAME... [options]
 
 For a tiered topic, it also shows the bytes on the leader's disk and in tiered storage. An unknown value is shown as ?.
 For a mirrored topic, it shows the mirror, the lag and the errors.
+If retention waits for readers, it shows how many expired bytes each of them holds, and for how much longer.
 
   {connection options}
   --json                      print one JSON object per topic
@@ -67,7 +69,8 @@ Task<TieredSizes> read_tiered_sizes(client::Cluster* cluster, TopicPtr topic, st
   if (option == configs.end() || option->value == "false") co_return sizes;
   for (const client::Partition& one : topic->partitions) sizes[one.index] = {};
   const admin::TopicStorage storage = co_await admin::read_topic_storage(cluster, topic, admin::within(*cluster));
-  for (const auto& [index, replica] : storage.leaders) sizes[index] = {replica.local_bytes, replica.tier.value_or(admin::TierStatus())};
+  for (const auto& [index, replica] : storage.leaders)
+    sizes[index] = {replica.local_bytes, replica.tier.value_or(admin::TierStatus())};
   co_return sizes;
 }
 
@@ -89,6 +92,60 @@ std::string tiered_size_fields(const TieredSize& size) {
   const std::string& error = size.tier.first_error();
   return fmt::format(R"(,"local_bytes":{},"tiered_bytes":{},"tier_error":{})", number(size.local_bytes), number(size.tier.bytes),
                      error.empty() ? "null" : json_string(error));
+}
+
+// By partition; nullopt if its leader has not reported them. Empty if retention waits for no readers.
+using TopicHolds = std::map<PartitionIndex, std::optional<std::vector<admin::RetentionHold>>>;
+
+Task<TopicHolds> read_topic_holds(client::Cluster* cluster, TopicPtr topic, std::vector<client::ConfigEntry> configs) {
+  TopicHolds holds;
+  const auto option = std::ranges::find(configs, kRetentionReadersOption, &client::ConfigEntry::name);
+  if (option == configs.end() || option->value.value_or("").empty()) co_return holds;
+  for (const client::Partition& one : topic->partitions) holds[one.index] = std::nullopt;
+  const admin::TopicStorage storage = co_await admin::read_topic_storage(cluster, topic, admin::within(*cluster));
+  for (const auto& [index, replica] : storage.leaders) holds[index] = replica.holds;
+  co_return holds;
+}
+
+std::string hold_remainder_text(const admin::RetentionHold& hold) {
+  constexpr int64_t kDayMs = 86'400'000;
+  std::string text;
+  if (hold.remaining_ms >= 2 * kDayMs)
+    text = counted(static_cast<uint64_t>(hold.remaining_ms / kDayMs), "day");
+  else if (hold.remaining_ms >= 0)
+    text = duration_text(std::chrono::milliseconds(hold.remaining_ms));
+  if (hold.remaining_bytes >= 0) text += (text.empty() ? "" : " or ") + bytes_text(static_cast<double>(hold.remaining_bytes));
+  return text.empty() ? "-" : text;
+}
+
+void print_topic_holds(const TopicHolds& holds) {
+  if (holds.empty()) return;
+  Table table({">PARTITION", "READER", ">OFFSET", ">HELD", "REMAINING"});
+  std::string losses;
+  for (const auto& [index, readers] : holds) {
+    if (!readers) table.add({fmt::to_string(index), "?", "?", "?", "?"});
+    for (const admin::RetentionHold& hold : readers.value_or(std::vector<admin::RetentionHold>())) {
+      const std::string reader = command::printable(hold.reader);
+      const std::string offset = hold.next != kNoOffset ? fmt::to_string(hold.next) : hold.is_unknown ? "?" : "none";
+      table.add(
+          {fmt::to_string(index), reader, offset, bytes_text(static_cast<double>(hold.held_bytes)), hold_remainder_text(hold)});
+      if (hold.lost_records == 0) continue;
+      losses += fmt::format("{} has lost {} of partition {}; most recently, {}\n", reader,
+                            counted(static_cast<uint64_t>(hold.lost_records), "record"), index, hold.last_loss);
+    }
+  }
+  fmt::print("\n");
+  table.print();
+  fmt::print("{}", losses);
+}
+
+std::string topic_holds_field(const TopicHolds& holds, PartitionIndex index) {
+  if (holds.empty()) return "";
+  if (!holds.at(index)) return R"(,"holds":null)";
+  codec::JsonWriter json;
+  json.begin_array();
+  for (const admin::RetentionHold& hold : *holds.at(index)) hold.write(json);
+  return R"(,"holds":)" + json.end_array().take();
 }
 
 struct TopicMirror {
@@ -141,19 +198,20 @@ void print_description(const client::Topic& topic, const std::vector<client::Par
   };
   for (const client::Partition& one : topic.partitions) {
     const std::string leader = one.leader == kNoBroker ? "none" : fmt::to_string(one.leader);
-    table.add({fmt::to_string(one.index), leader, fmt::to_string(one.leader_epoch), offset_of(starts, one.index), offset_of(ends, one.index),
-               ids_text(one.replicas), ids_text(one.isr)});
+    table.add({fmt::to_string(one.index), leader, fmt::to_string(one.leader_epoch), offset_of(starts, one.index),
+               offset_of(ends, one.index), ids_text(one.replicas), ids_text(one.isr)});
   }
   table.print();
 }
 
 void print_description_json(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
                             const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs,
-                            const TieredSizes& sizes, const TopicMirror& mirror) {
+                            const TieredSizes& sizes, const TopicHolds& holds, const TopicMirror& mirror) {
   std::string config_text;
   for (const client::ConfigEntry& one : configs) {
     if (one.source != client::ConfigSource::kTopic) continue;
-    config_text += fmt::format("{}{}:{}", config_text.empty() ? "" : ",", json_string(one.name), json_string(one.value.value_or("")));
+    config_text +=
+        fmt::format("{}{}:{}", config_text.empty() ? "" : ",", json_string(one.name), json_string(one.value.value_or("")));
   }
   std::string partitions;
   const auto offset_of = [](const std::vector<client::PartitionOffset>& offsets, PartitionIndex index) {
@@ -162,13 +220,14 @@ void print_description_json(const client::Topic& topic, const std::vector<client
   };
   const auto list = [](const std::vector<BrokerId>& ids) { return ids.empty() ? std::string() : ids_text(ids); };
   for (const client::Partition& one : topic.partitions) {
-    partitions += fmt::format("{}{{\"partition\":{},\"leader\":{},\"leader_epoch\":{},\"start\":{},\"end\":{},\"replicas\":[{}],\"isr\":[{}]{}}}",
-                              partitions.empty() ? "" : ",", one.index, one.leader, one.leader_epoch, offset_of(starts, one.index),
-                              offset_of(ends, one.index), list(one.replicas), list(one.isr),
-                              sizes.empty() ? "" : tiered_size_fields(sizes.at(one.index)));
+    partitions += fmt::format(
+        "{}{{\"partition\":{},\"leader\":{},\"leader_epoch\":{},\"start\":{},\"end\":{},\"replicas\":[{}],\"isr\":[{}]{}}}",
+        partitions.empty() ? "" : ",", one.index, one.leader, one.leader_epoch, offset_of(starts, one.index),
+        offset_of(ends, one.index), list(one.replicas), list(one.isr),
+        (sizes.empty() ? "" : tiered_size_fields(sizes.at(one.index))) + topic_holds_field(holds, one.index));
   }
-  fmt::print("{{\"topic\":{},\"id\":\"{}\",\"configs\":{{{}}},\"partitions\":[{}]{}}}\n", json_string(topic.name), topic.id, config_text, partitions,
-             topic_mirror_field(mirror));
+  fmt::print("{{\"topic\":{},\"id\":\"{}\",\"configs\":{{{}}},\"partitions\":[{}]{}}}\n", json_string(topic.name), topic.id,
+             config_text, partitions, topic_mirror_field(mirror));
 }
 
 Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs args) {
@@ -188,13 +247,15 @@ Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs arg
     const auto configs = co_await context.admin.describe_configs({client::ResourceType::kTopic, name}, context.patience());
     const auto& known = configs.value_or(std::vector<client::ConfigEntry>());
     const TieredSizes sizes = co_await read_tiered_sizes(&context.cluster, topic, known);
+    const TopicHolds holds = co_await read_topic_holds(&context.cluster, topic, known);
     const TopicMirror mirror = co_await read_topic_mirror(context, name);
     if (args.cluster.json) {
-      print_description_json(*topic, starts, ends, known, sizes, mirror);
+      print_description_json(*topic, starts, ends, known, sizes, holds, mirror);
     } else {
       if (!first) fmt::print("\n");
       print_description(*topic, starts, ends, known);
       print_tiered_sizes(sizes);
+      print_topic_holds(holds);
       print_topic_mirror(mirror);
     }
     first = false;

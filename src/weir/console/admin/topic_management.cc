@@ -48,6 +48,7 @@ struct PartitionDetails {
   std::optional<std::string> next;
   std::optional<int64_t> bytes;
   std::optional<admin::TierStatus> tier;
+  std::vector<admin::RetentionHold> holds;
 };
 using TopicPartitionDetails = std::map<PartitionIndex, PartitionDetails>;
 
@@ -81,6 +82,7 @@ runtime::Task<void> read_partition_sizes(client::Cluster* cluster, client::Topic
   for (const auto& [index, replica] : storage.leaders) {
     (*details)[index].bytes = replica.local_bytes;
     (*details)[index].tier = replica.tier;
+    (*details)[index].holds = replica.holds;
   }
 }
 
@@ -165,6 +167,11 @@ ManagementResult get_topic_partitions(const ManagementCall* call) {
     if (known.tier) {
       const std::string& error = known.tier->first_error();
       json.field("tiered_bytes", known.tier->bytes).field("tier_error", error.empty() ? std::nullopt : std::optional(error));
+    }
+    if (!known.holds.empty()) {
+      json.key("holds").begin_array();
+      for (const admin::RetentionHold& hold : known.holds) hold.write(json);
+      json.end_array();
     }
     json.end_object();
   }

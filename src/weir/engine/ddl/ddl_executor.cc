@@ -330,6 +330,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   default_topics_.record(std::move(chosen.topics), plan->next);
   WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));  // with the notes about tables
   co_await record_first_offsets(&context_, &*plan);
+  WEIR_CO_CHECK(co_await offset_groups_.prepare_change(&*plan));
   WEIR_CO_CHECK(co_await topic.check_copy(&context_));
   const Result<void> applied = co_await deployment_->apply(change);
   indexes_.update(deployment_->jobs());
@@ -369,6 +370,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
   }
   if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
+  WEIR_CO_CHECK(co_await offset_groups_.prepare_renames(&*plan));
   WEIR_CO_CHECK(co_await deployment_->rename(&*plan));
   indexes_.update(deployment_->jobs());
   co_return std::move(text->results);
@@ -446,7 +448,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
   co_await selector_.before_change();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
   turn.reset();
+  const bool has_changed_readers = offset_groups_.end_change();
   WEIR_CO_CHECK(co_await deployment_->end(results && !results->empty() ? &results->back() : nullptr));
+  if (results && has_changed_readers) co_await offset_groups_.remove_dropped();
   co_return results;
 }
 
@@ -456,6 +460,7 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   co_await deployment_->update_hold();
   const bool is_changeable = deployment_->check_changeable().has_value();
   if (is_changeable) co_await supervisor_.check();
+  if (is_changeable) offset_groups_.check();
   indexes_.update(deployment_->jobs());
   if (is_changeable) co_await table_retention_.check(stopping);
   if (is_changeable) co_await default_topics_.delete_unused(stopping);
@@ -469,6 +474,9 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   lock_.release();
 }
 
-Task<void> DdlExecutor::close() { (void)co_await lock_.acquire(context_.env.executor); }
+Task<void> DdlExecutor::close() {
+  (void)co_await lock_.acquire(context_.env.executor);
+  co_await offset_groups_.close();
+}
 
 }  // namespace weir::engine

@@ -17,6 +17,7 @@
 #include "weir/engine/ddl/topic_switch.h"
 #include "weir/engine/job/deployment.h"
 #include "weir/engine/job/job_supervisor.h"
+#include "weir/engine/job/offset_groups.h"
 #include "weir/engine/table/table_retention.h"
 #include "weir/runtime/semaphore.h"
 
@@ -73,6 +74,7 @@ class DdlExecutor {
   DeploymentSelector& selector_;
   const CurrentDeployment deployment_ = selector_.current();
   JobSupervisor supervisor_{context_, store_, deployment_};
+  OffsetGroups offset_groups_{context_, deployment_};
   StatementResolver resolver_{context_, store_, privileges_, deployment_};
   TableRetention table_retention_{context_, store_};
   DefaultTopics default_topics_{context_, store_};

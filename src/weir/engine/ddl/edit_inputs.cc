@@ -190,7 +190,8 @@ void add_topic_offsets(const std::string& topic, const TopicFacts& facts, bool i
   TopicOffsets added{topic, facts.id};
   for (const TopicFacts::Partition& partition : facts.partitions)
     added.offsets.push_back(is_at_end ? partition.end : partition.start);
-  while (!added.offsets.empty() && added.offsets.back() == 0) added.offsets.pop_back();
+  // A job that has not read anything needs the number of partitions to find its gaps.
+  while (is_at_end && added.offsets.size() > 1 && added.offsets.back() == 0) added.offsets.pop_back();
   const auto known = std::ranges::find(all, topic, &TopicOffsets::topic);
   if (known == all.end())
     all.push_back(std::move(added));

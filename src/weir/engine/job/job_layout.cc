@@ -169,8 +169,17 @@ void add_once(std::vector<Named>& list, const Named& item) {
   if (std::ranges::find(list, item.name, &Named::name) == list.end()) list.push_back(item);
 }
 
+void add_first_offsets(const StateHistory& history, StateHistory& job) {
+  for (const TopicOffsets& first : history.first) {
+    if (first.offsets.empty() || std::ranges::count(job.first, first.topic, &TopicOffsets::topic) > 0) continue;
+    job.built_us = job.first.empty() ? history.built_us : std::min(job.built_us, history.built_us);
+    job.first.push_back(first);
+  }
+}
+
 void add_member(JobSpec& spec, const JobMember& member) {
   const std::string& name = member.entry->name;
+  if (!member.is_previous) add_first_offsets(member.entry->history, spec.history);
   if (member.is_paused()) {
     const Pause& pause = *member.entry->pause;
     spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});
@@ -205,6 +214,12 @@ bool needs_other_version(const Objects& objects, uint64_t id, const JobSpec& job
 }
 
 }  // namespace
+
+std::vector<TopicOffsets> first_offsets_of(const JobSpec& job, const Recoveries& recoveries) {
+  const auto is_later = [&](const Recovery& recovery) { return recovery.began_at * 1000 >= job.history.built_us; };
+  if (!job.lost_states.empty() || std::ranges::any_of(recoveries, is_later)) return {};
+  return job.history.first;
+}
 
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
   return jobs_of(objects, [](uint64_t) { return true; });

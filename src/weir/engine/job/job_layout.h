@@ -14,6 +14,7 @@
 #include "weir/base/function_ref.h"
 #include "weir/engine/catalog/objects.h"
 #include "weir/engine/catalog/visible_objects.h"
+#include "weir/protocol/weir/recovery_state.h"
 
 namespace weir::engine {
 
@@ -29,8 +30,12 @@ struct JobSpec {
   std::vector<streams::ViewLayout> inputs;  // views of other jobs
   PauseReasons paused;                      // empty if the job runs
   streams::ResumeRequests resumes = {};
-  Names lost_states = {};  // the dataflows with ObjectEntry::has_lost_state
+  Names lost_states = {};     // the dataflows with ObjectEntry::has_lost_state
+  StateHistory history = {};  // where the dataflows began to read, and the earliest time at which one was built
 };
+
+// The offsets at which the job must begin in the partitions that it has not read yet. Empty if a recovery has changed them.
+std::vector<TopicOffsets> first_offsets_of(const JobSpec& job, const Recoveries& recoveries);
 
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects, FunctionRef<bool(uint64_t job)> is_wanted);

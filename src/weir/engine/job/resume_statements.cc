@@ -33,13 +33,25 @@ Task<Result<std::vector<streams::InputGap>>> find_input_gaps(ResumeContext conte
                                                              std::optional<streams::ResumePosition> from) {
   std::vector<streams::InputGap> gaps;
   if (entry->previous) co_return gaps;  // its status has the positions of the previous version
-  const std::vector<streams::SourceDefinition> sources = context.deployment.jobs().desired_jobs({entry->job})[entry->job].sources;
+  const JobSpec job = context.deployment.jobs().desired_jobs({entry->job})[entry->job];
+  const std::vector<streams::SourceDefinition>& sources = job.sources;
   std::map<size_t, std::pair<Uuid, streams::LogPositions>> by_source;
   const streams::JobStatus status = context.deployment.status(entry->name);
   for (const streams::Position& at : status.frontier.positions) {
     if (at.source >= sources.size()) continue;
     by_source[at.source].first = at.topic;
     by_source[at.source].second[at.partition] = {at.next, at.epoch};
+  }
+  // An object that was paused before its first epoch has no positions.
+  for (const TopicOffsets& first : first_offsets_of(job, context.engine.connectors.recoveries())) {
+    if (!reads_topic_directly(context.deployment.objects().dataflow(entry->name), first.topic)) continue;
+    for (size_t source = 0; source < sources.size() && status.frontier.positions.empty(); ++source) {
+      const streams::ScanRange& range = sources[source].range;
+      if (sources[source].topic != first.topic || range.since_ms || range.starts_at_log_end) continue;
+      by_source[source].first = first.id;
+      for (size_t i = 0; i < first.offsets.size(); ++i)
+        by_source[source].second[PartitionIndex(static_cast<int32_t>(i))] = {Offset(first.offsets[i]), kNoLeaderEpoch};
+    }
   }
   const client::Patience patience = context.engine.patience(kGapCheckTimeMax);
   for (const auto& [source, stored] : by_source) {

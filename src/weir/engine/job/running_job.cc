@@ -139,6 +139,8 @@ void RunningJob::start() {
   if (std::exchange(is_follower_, false) && is_open_ && is_paused()) job_->release_state();
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
+  for (const TopicOffsets& first : first_offsets_of(spec_, context_.connectors.recoveries()))
+    job_->set_first_offsets(first.topic, first.id, first.offsets);
   job_->set_resume_requests(spec_.resumes);
   for (const auto& [name, request] : spec_.resumes) {
     if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) sink->set_resume_id(request.id);

@@ -2,14 +2,17 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include <fmt/core.h>
 
 #include "weir/admin/groups.h"
 #include "weir/admin/mirror_health.h"
 #include "weir/admin/nodes.h"
+#include "weir/admin/replica_storage.h"
 #include "weir/columnar/array.h"
 #include "weir/engine/topic_names.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::engine {
 namespace {
@@ -199,9 +202,43 @@ Sample mirrors_sample(const std::vector<admin::MirrorStatus>& mirrors, std::stri
   return sample;
 }
 
+void add_hold_rows(Sample& sample, const client::PartitionKey& key, const admin::ReplicaStorage& replica) {
+  constexpr int64_t kCenturyMs = int64_t{100} * 365 * 24 * 3600 * 1000;
+  for (const admin::RetentionHold& hold : replica.holds) {
+    SampledRow& row = sample.add().text(key.topic).integer(key.index.value()).text(hold.reader);
+    row.integer(hold.next.value()).read_if(!hold.is_unknown).integer(hold.held_bytes);
+    row.interval_ms(std::min(hold.remaining_ms, kCenturyMs)).integer(hold.remaining_bytes);
+    row.integer(hold.lost_records).text(hold.last_loss);
+  }
+}
+
+runtime::Task<Result<Sample>> sample_holds(client::Cluster* cluster) {
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await admin::read_topics(cluster));
+  Sample sample{.problem = "a leader did not report its holds, or could not read the position of a reader"};
+  std::set<BrokerId> reporting;
+  const std::vector<client::Broker> brokers = cluster->brokers();
+  for (const client::Broker& broker : brokers) {
+    const auto directories = co_await admin::read_broker_storage(cluster, broker.id);
+    if (!directories) continue;
+    reporting.insert(broker.id);
+    for (const admin::DirectoryStorage& directory : *directories) {
+      for (const auto& [key, replica] : directory.replicas) {
+        const client::Partition* const partition = admin::find_partition(topics, key);
+        if (partition != nullptr && partition->leader == broker.id) add_hold_rows(sample, key, replica);
+      }
+    }
+  }
+  const auto is_reported = [&](const client::Partition& partition) { return reporting.contains(partition.leader); };
+  for (const client::TopicPtr& topic : topics) {
+    if (!std::ranges::all_of(topic->partitions, is_reported)) sample.has_all_rows_of[topic->name] = false;
+  }
+  co_return sample;
+}
+
 }  // namespace
 
 runtime::Task<Result<Sample>> sample_cluster(client::Cluster* cluster, admin::RecordTimes* times, std::string view) {
+  if (view == sql::kRetentionHoldsView) co_return co_await sample_holds(cluster);
   if (view == "weir.consumer_lag" || view == "weir.consumer_groups") {
     WEIR_CO_TRY(const admin::GroupsSnapshot groups, co_await admin::read_groups(cluster, times));
     co_return groups_sample(groups, view == "weir.consumer_lag");

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/controller/config_resources.h"
+#include "weir/metadata/controller/hold_configs.h"
 #include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/controller/mirror_changes.h"
 #include "weir/metadata/controller/tier_configs.h"
@@ -114,6 +115,7 @@ Result<std::vector<MetadataRecord>> change_resource(const ControllerContext& con
   for (const Change& change : changes) WEIR_CHECK(apply_change(context, resource, change, after));
   WEIR_CHECK(check_together(context, resource, after));
   WEIR_CHECK(check_tier_configs(context.configs(), resource, after));
+  WEIR_CHECK(check_hold_configs(context.configs(), resource, after));
   std::vector<MetadataRecord> records;
   add_differences(resource, before, after, records);
   for (const MetadataRecord& record : records) WEIR_CHECK(check_min_insync(context.image, *record.as<protocol::ConfigRecord>()));

@@ -6,6 +6,7 @@
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/controller/assignments.h"
 #include "weir/metadata/controller/configs.h"
+#include "weir/metadata/controller/hold_configs.h"
 #include "weir/metadata/controller/placement.h"
 #include "weir/metadata/controller/tier_configs.h"
 #include "weir/metadata/controller/topic_names.h"
@@ -43,6 +44,7 @@ Result<ConfigMap> overrides_of(const ControllerContext& context, const Wanted& w
   }
   WEIR_CHECK(check_topic_overrides(context, overrides));
   WEIR_CHECK(check_tier_configs(context.configs(), {ConfigResourceType::kTopic, wanted.name}, overrides));
+  WEIR_CHECK(check_hold_configs(context.configs(), {ConfigResourceType::kTopic, wanted.name}, overrides));
   return overrides;
 }
 

@@ -32,6 +32,7 @@ constexpr SupportedFeature kRegistered[] = {
     {kTransactionFeature, 0, 2},
     {kQuickSessions, 0, 1},
     {kMirrorFeature, 0, kRecoveryLevel},
+    {kRetentionHoldsFeature, 0, 1},
     {kRolesFeature, 0, 1},
     {kSqlPlannerFeature, 0, kSqlPlannerLevel},
     {kSharedSqlFeature, 0, 1},

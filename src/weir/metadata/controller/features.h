@@ -26,6 +26,8 @@ inline constexpr std::string_view kSqlPlannerFeature = "weir.sql.planner";
 inline constexpr int16_t kSqlPlannerLevel = 7;
 // Announces that a broker or controller applies the ACLs of roles (auth/roles.h). It is never finalized.
 inline constexpr std::string_view kRolesFeature = "weir.roles";
+// Announces that a broker applies weir.retention.readers. It is never finalized.
+inline constexpr std::string_view kRetentionHoldsFeature = "weir.retention.holds";
 
 struct SupportedFeature {
   std::string_view name;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/admin/group_requests.h"
+#include "weir/base/retention_readers.h"
 #include "weir/base/sink_id.h"
 #include "weir/coordinator/group/modern/group.h"
 #include "weir/coordinator/mirror_commit.h"
@@ -18,8 +19,9 @@ constexpr std::string_view kGroupIsHidden = "the source user lacks the permissio
 constexpr std::string_view kGroupIsUsedHere =
     "it has had a member or a commit on this cluster; delete the local group to copy its offsets again";
 
-// A sink records its commits in a group.
+// A sink records its commits in a group. The published offsets of an object belong to the cluster that has the object.
 bool selects_group(const MirrorDefinition& mirror, const NameFilter& filter, std::string_view group) {
+  if (is_sql_reader_group(group)) return mirror.copies_sql;
   return filter.matches(group) || (mirror.copies_sql && is_sink_id(group));
 }
 
@@ -152,7 +154,7 @@ Task<Result<void>> GroupCopier::copy(Pass pass) {
   Result<void> outcome;
   for (const client::ListedGroup& group : *groups) {
     if (!selects_group(pass.mirror, filter, group.name)) {
-      findings.skipped.push_back({"group", group.name, "it does not match --groups"});
+      if (!is_sql_reader_group(group.name)) findings.skipped.push_back({"group", group.name, "it does not match --groups"});
     } else if (!pass.limits.empty()) {
       const Result<void> done = co_await copy_group(pass, group, findings);
       if (done) continue;

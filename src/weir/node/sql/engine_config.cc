@@ -99,6 +99,7 @@ engine::EngineOptions read_engine_options(const Settings& settings, const Config
       .may_register_schemas = true,
       .connector_access = choose_connector_access(settings, input, is_loopback_only),
       .standbys = static_cast<int>(number_of(settings, "weir.sql.standbys")),
+      .publisher = "cluster",
   };
 }
 

@@ -2,6 +2,7 @@
 
 #include "weir/admin/group_requests.h"
 #include "weir/base/internal_topics.h"
+#include "weir/base/retention_readers.h"
 #include "weir/chain/topic_log.h"
 #include "weir/client/admin_groups.h"
 #include "weir/client/consumer.h"
@@ -70,6 +71,7 @@ Task<Result<tier::GroupOffsets>> SavedPartReader::groups(client::Patience patien
   if (!has_stable_leaders(*offsets_topic, *metadata_.image()))
     co_return fail(ErrorCode::kCoordinatorNotAvailable, "a group coordinator is unavailable or has moved");
   for (const client::ListedGroup& group : listed) {
+    if (is_sql_reader_group(group.name)) continue;  // its object publishes it again
     const bool is_share = group.type == "share";
     const Result<admin::GroupOffsets> offsets = co_await admin::read_group_offsets(&cluster_, group.name, is_share, patience);
     if (!offsets && is_share && offsets.error().code() == ErrorCode::kUnsupportedVersion) continue;  // they are disabled

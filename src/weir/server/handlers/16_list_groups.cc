@@ -1,7 +1,9 @@
 // ListGroups 0-5: the groups this broker coordinates; 4+ only those in certain states, 5+ only those of certain types.
 //   COORDINATOR_LOAD_IN_PROGRESS while some are not loaded yet.
+//   With weir_held_topics, a broker asks for the offsets that hold back retention instead; this needs CLUSTER_ACTION.
 #include <algorithm>
 
+#include "weir/coordinator/held_offsets.h"
 #include "weir/protocol/list_groups.h"
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/server/handlers/handlers.h"
@@ -24,6 +26,12 @@ Task<protocol::ListGroupsResponse> list_groups(HandlerContext& context, const pr
   const coordinator::GroupCoordinator& groups = context.services().groups;
   if (groups.is_resigned()) {
     response.error_code = ErrorCode::kCoordinatorNotAvailable;
+    co_return response;
+  }
+  if (!request.weir_held_topics.empty()) {
+    if (context.may(security::Operation::kClusterAction, security::kCluster))
+      co_return coordinator::list_held_offsets(groups, request);
+    response.error_code = ErrorCode::kClusterAuthorizationFailed;
     co_return response;
   }
   const bool sees_all = context.may(security::Operation::kDescribe, security::kCluster);

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "weir/protocol/describe_log_dirs.h"
+#include "weir/replication/retention_holds.h"
 #include "weir/server/handlers/handlers.h"
 
 namespace weir::server {
@@ -51,6 +52,18 @@ void add_tier_status(const replication::RemoteStatus& status, PartitionRow& row)
   if (!status.read_error.empty()) row.weir_tier_read_error = status.read_error;
 }
 
+void add_hold_status(const replication::HoldStatus& status, TimestampMs now, PartitionRow& row) {
+  const storage::ReaderHold& hold = status.hold;
+  row.weir_holds.push_back({.reader = status.reader.name,
+                            .next_offset = status.reader.next,
+                            .is_unknown = status.reader.is_unknown,
+                            .held_bytes = hold.bytes,
+                            .remaining_ms = hold.ends_ms == kNoTimestamp ? -1 : std::max<int64_t>(hold.ends_ms - now, 0),
+                            .remaining_bytes = hold.remaining_bytes,
+                            .lost_records = status.lost_records,
+                            .last_loss = status.last_loss});
+}
+
 // Partitions on their way into a directory, with what their copy lacks; one whose turn has not come lacks everything.
 void add_moves(Services& services, const std::optional<std::set<storage::TopicPartition>>& wanted, Rows& rows) {
   for (const auto& [partition, directory] : services.partitions.moves().targets()) {
@@ -79,6 +92,8 @@ Task<DescribeLogDirsResponse> describe_log_dirs(HandlerContext& context, const D
     PartitionRow& row = add_row(by_directory[directory], partition.name());
     row.partition_size = partition.log().size_bytes();
     if (partition.remote() != nullptr) add_tier_status(partition.remote()->status(), row);
+    for (const replication::HoldStatus& hold : services.partitions.holds().status(partition))
+      add_hold_status(hold, context.wall_ms(), row);
   });
   add_moves(services, wanted, by_directory);
   const std::vector<Uuid> cordoned = cordoned_directories(context);

@@ -130,7 +130,7 @@ void Job::State::adopt_epoch(const Recovered& recovered) {
   watermarks.restore(recovered, dataflows.progress());
   stored_positions = recovered.positions;
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
-  frontier.positions = known_positions(recovered.positions);
+  frontier.positions = durable_positions = known_positions(recovered.positions);
   for (const StoppedDataflow& stopped : recovered.stopped) dataflows.stop(stopped.dataflow, stopped.reason);
   notified_durable_epoch = recovered.epoch;
   durable_epoch_tracker->advance(recovered.epoch);
@@ -281,6 +281,25 @@ const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const {
 JobStatus Job::status() const { return state_->status(); }
 
 void Job::set_resume_requests(ResumeRequests requests) { state_->resume_requests = std::move(requests); }
+
+void Job::set_first_offsets(const std::string& topic, Uuid id, const std::vector<int64_t>& offsets) {
+  state_->feed.set_first_offsets(topic, id, offsets);
+}
+
+std::vector<Position> Job::durable_positions() {
+  State& job = *state_;
+  const uint64_t durable = job.log.durable_epoch();
+  const uint64_t stored = job.log.has_prepared() ? job.frontier.epoch : job.log.written_epoch();
+  if (stored <= durable || !job.unsynced_positions) {
+    job.unsynced_positions.emplace(stored, State::known_positions(job.stored_positions));
+  }
+  if (job.unsynced_positions->first <= durable) {
+    job.durable_positions = std::move(job.unsynced_positions->second);
+    job.unsynced_positions.reset();
+    if (stored > durable) job.unsynced_positions.emplace(stored, State::known_positions(job.stored_positions));
+  }
+  return job.durable_positions;
+}
 
 void Job::cancel_open() {
   if (state_->follower != nullptr) state_->follower->cancel_load();

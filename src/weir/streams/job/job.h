@@ -117,6 +117,9 @@ class Job {
   // Call it before run(), which then continues across the gaps of all topics if a dataflow has not applied its request yet. The
   // readers of those topics report a RowIssue.
   void set_resume_requests(ResumeRequests requests);
+  // Call it before run(). Partitions of the topic that have no stored position begin at these offsets instead of at their start,
+  // so that run() notices if those records were deleted.
+  void set_first_offsets(const std::string& topic, Uuid id, const std::vector<int64_t>& offsets);
   // Call it before run(), for each recovery that the job's stored state predates, oldest first. Does nothing if the job has
   // followed it before. Otherwise no position stays beyond a fork, and the readers of lost records report a RowIssue. Returns the
   // effects by dataflow, or nullopt. Store them before run(), whose first epoch has the change.
@@ -158,6 +161,8 @@ class Job {
   ReplicaStatus replica_status() const;
 
   JobStatus status() const;
+  // The positions of a durable epoch. If the last stored epoch is not durable yet, they may be those that an earlier call saw.
+  std::vector<Position> durable_positions();
   // Whether the job ended inside an epoch. Its dataflows are then inconsistent, except for their published rows.
   bool has_abandoned_epoch() const;
   // The status of one dataflow: lag, failure, watermark and row counts refer to its own inputs, and its counts of skipped and

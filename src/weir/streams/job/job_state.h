@@ -148,6 +148,9 @@ struct Job::State final : PartStore {
   ResumeRequests resume_requests;
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
+  // For Job::durable_positions(): what it has last returned, and the positions of a later epoch that was not durable yet.
+  std::vector<Position> durable_positions;
+  std::optional<std::pair<uint64_t, std::vector<Position>>> unsynced_positions;
   uint64_t records = 0;                // records in published epochs
   uint64_t epoch_records = 0;          // records of the current epoch
   std::optional<Error> failure;        // the fatal error that ended the job

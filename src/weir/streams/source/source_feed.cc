@@ -79,6 +79,20 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
   }
 }
 
+void SourceFeed::set_first_offsets(const std::string& name, Uuid id, const std::vector<int64_t>& offsets) {
+  for (const std::unique_ptr<Topic>& topic : topics_) {
+    const bool is_same_topic = topic->scan.topic == name && (topic->scan.id.is_zero() || topic->scan.id == id);
+    if (!is_same_topic || topic->has_start || !topic->scan.reads_all_records()) continue;
+    // A partition after the last stored one was added later, or no longer exists.
+    const int32_t last = topic->partitions.empty() ? INT32_MAX : topic->partitions.rbegin()->first.value();
+    for (int32_t index = 0; index < std::ssize(offsets) && index <= last; ++index) {
+      topic->scan.id = id;
+      LogPosition& taken = state(*topic, PartitionIndex(index)).taken;
+      if (taken.next == kNoOffset) taken.next = Offset(offsets[static_cast<size_t>(index)]);
+    }
+  }
+}
+
 bool SourceFeed::needs_start_offsets() const {
   return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) { return topic->start.has_value(); });
 }

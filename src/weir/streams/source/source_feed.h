@@ -44,6 +44,8 @@ class SourceFeed {
 
   // Restores the stored positions. Call it before start().
   void restore(const std::vector<StoredPosition>& positions);
+  // See Job::set_first_offsets(). Call it after restore().
+  void set_first_offsets(const std::string& name, Uuid id, const std::vector<int64_t>& offsets);
   // If true, find_start_offsets() must succeed before start().
   bool needs_start_offsets() const;
   runtime::Task<Result<void>> find_start_offsets(client::Patience patience);

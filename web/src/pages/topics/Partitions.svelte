@@ -11,6 +11,7 @@
   import { poll } from '../../lib/resource.svelte.js';
   import { topic_path } from '../../lib/topic.js';
   import DeleteRecords from './DeleteRecords.svelte';
+  import Holds, { type Hold } from './Holds.svelte';
 
   interface Partition {
     partition: number;
@@ -22,6 +23,7 @@
     bytes: number | null;
     tiered_bytes?: number | null;
     tier_error?: string | null;
+    holds?: Hold[];
   }
 
   let { name }: { name: string } = $props();
@@ -56,6 +58,7 @@
     <button class="b" onclick={() => (dialog = 'delete')}>Delete records</button>
   </div>
   <Warning text={resource.value.warning} />
+  <Holds holds={partitions.flatMap((one) => one.holds ?? [])} />
   <VirtualTable
     label="Partitions"
     count={shown.length}
