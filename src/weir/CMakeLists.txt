@@ -55,10 +55,14 @@ set(WEIR_TEST_ARGUMENTS_storage --gtest_filter=-CleanModel.planted_bugs_are_foun
 include(protocol/generate.cmake)
 include(${CMAKE_SOURCE_DIR}/cmake/web.cmake)
 
-# The SQL files of the demos are embedded in the program.
+# The SQL files of the demos, and the shop page, are embedded in the program.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/demo/shop.sql ${CMAKE_SOURCE_DIR}/demo/sensors.sql)
 file(READ ${CMAKE_SOURCE_DIR}/demo/sensors.sql WEIR_SENSORS_SQL)
 file(READ ${CMAKE_SOURCE_DIR}/demo/shop.sql WEIR_SHOP_SQL)
+set(storefront ${CMAKE_SOURCE_DIR}/demo/storefront)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${storefront}.sql ${storefront}.html)
+file(READ ${storefront}.sql WEIR_STOREFRONT_SQL)
+file(READ ${storefront}.html WEIR_STOREFRONT_PAGE)
 set(WEIR_GENERATED_demo ${CMAKE_BINARY_DIR}/generated/demo/shop_sql.cc)
 configure_file(demo/shop_sql.cc.in ${WEIR_GENERATED_demo} @ONLY)
 

@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <system_error>
@@ -17,6 +18,8 @@ namespace weir::demo {
 namespace {
 
 constexpr uint16_t kHttpPort = 8080;
+constexpr uint16_t kEndpointsPort = 8088;
+constexpr uint16_t kStorefrontPort = 8090;
 constexpr uint16_t kMqttPort = 1883;
 constexpr Duration kAdminMax = 30s;
 constexpr Duration kCompareInterval = 250ms;
@@ -28,6 +31,13 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
   for (size_t at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
     text.replace(at, from.size(), to);
   return text;
+}
+
+// Returns a free port that is not in `taken`, and adds it.
+uint16_t take_free_port(uint16_t preferred, std::vector<uint16_t>& taken) {
+  uint16_t port = find_free_ports(preferred, 1);
+  while (std::ranges::count(taken, port) > 0) port = find_free_ports(static_cast<uint16_t>(port + 1), 1);
+  return taken.emplace_back(port);
 }
 
 }  // namespace
@@ -68,6 +78,11 @@ Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
       mqtt_ = {"127.0.0.1", find_free_ports(kMqttPort, 1)};
       arguments.insert(arguments.end(), {"--override", "weir.mqtt.listener=" + mqtt_.text()});
     }
+    if (options_.has_storefront) {
+      std::vector<uint16_t> node_ports{http_port, port, static_cast<uint16_t>(port + 1)};
+      WEIR_CO_CHECK(co_await open_storefront(std::move(node_ports)));
+      for (const std::string& option : storefront_->node_overrides()) arguments.insert(arguments.end(), {"--override", option});
+    }
   }
   node_ = std::make_unique<DemoNode>(env_, std::move(arguments), runtime::Endpoint{"127.0.0.1", http_port}, dir_ + "/weir.log");
   WEIR_CO_TRY(std::vector<runtime::Endpoint> brokers, client::parse_bootstrap(bootstrap_));
@@ -81,7 +96,15 @@ Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
     WEIR_CO_CHECK(co_await node_->post(fmt::format("/sql?unit={}", is_shop ? kShopUnit : kSensorsUnit),
                                        std::string(is_shop ? kShopSql : kSensorsSql)));
   }
+  if (storefront_ != nullptr)
+    WEIR_CO_CHECK(co_await node_->post(fmt::format("/sql?unit={}", kStorefrontUnit), std::string(kStorefrontSql)));
   co_return took;
+}
+
+Task<Result<void>> DemoSession::open_storefront(std::vector<uint16_t> node_ports) {
+  WEIR_CO_TRY(auth::PrivateKey key, auth::PrivateKey::generate());
+  storefront_ = std::make_unique<Storefront>(env_, std::move(key), take_free_port(kEndpointsPort, node_ports));
+  co_return co_await storefront_->open(dir_, take_free_port(kStorefrontPort, node_ports));
 }
 
 Task<Result<void>> DemoSession::make_topic(runtime::StopToken stop) {
@@ -116,6 +139,7 @@ Task<void> DemoSession::close() {
     const client::Patience patience{Deadline::at(env_.executor.now() + kAdminMax), {}};
     (void)co_await client::Admin(*cluster_).delete_topic(topic_, patience);
   }
+  if (storefront_ != nullptr) co_await storefront_->close();
   if (cluster_ != nullptr) co_await cluster_->shut_down();
   if (node_ != nullptr) node_->terminate(SIGTERM);
   if (!dir_.empty() && !options_.keep) (void)co_await env_.disk.remove_all(dir_);

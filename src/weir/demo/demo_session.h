@@ -13,6 +13,7 @@
 #include "weir/client/cluster.h"
 #include "weir/demo/demo_node.h"
 #include "weir/demo/event_producer.h"
+#include "weir/demo/storefront.h"
 #include "weir/demo/verification.h"
 
 namespace weir::demo {
@@ -23,8 +24,9 @@ struct DemoOptions {
   uint16_t port = 9092;                  // preferred broker port
   std::optional<std::string> bootstrap;  // an external cluster; the node then runs `weir sql run`
   int32_t partitions = 4;
-  bool keep = false;           // keep the directory at the end
-  Story story = Story::kShop;  // an external cluster supports only the shop
+  bool keep = false;            // keep the directory at the end
+  Story story = Story::kShop;   // an external cluster supports only the shop
+  bool has_storefront = false;  // requires the shop, without an external cluster
 };
 
 class DemoSession {
@@ -48,9 +50,13 @@ class DemoSession {
   const std::string& dir() const { return dir_; }
   // The node's MQTT listener, which only the sensors story enables.
   const runtime::Endpoint& mqtt() const { return mqtt_; }
+  // Requires `has_storefront`.
+  const Storefront& storefront() const { return *storefront_; }
 
  private:
   Result<void> make_directory();
+  // `node_ports` are those that the node is going to bind.
+  Task<Result<void>> open_storefront(std::vector<uint16_t> node_ports);
   Task<Result<void>> make_topic(runtime::StopToken stop);
 
   runtime::Environment& env_;
@@ -59,6 +65,7 @@ class DemoSession {
   std::string topic_;
   std::string bootstrap_;
   runtime::Endpoint mqtt_;
+  std::unique_ptr<Storefront> storefront_;
   std::unique_ptr<DemoNode> node_;
   std::unique_ptr<client::Cluster> cluster_;
   bool has_topic_ = false;

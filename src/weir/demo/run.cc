@@ -71,6 +71,7 @@ class LiveDemo {
  private:
   Task<Result<bool>> run_shop() {
     fmt::print("  Dashboard   {}\n", session_.node().url("/dashboards/shop"));
+    fmt::print("  Shop        {}\n", session_.storefront().url());
     fmt::print("  Inbox       {}\n", session_.node().url("/inbox"));
     fmt::print("  Kafka       {}, topic {}\n", session_.bootstrap(), session_.topic());
     if (database_) fmt::print("  PostgreSQL  table weir_demo.orders, through the view revenue, to the table weir_demo.revenue\n");
@@ -183,7 +184,7 @@ int run_sensors_demo(const DemoRunArgs& args) {
 int run_demo(DemoRunArgs args) {
   if (args.story == "sensors") return run_sensors_demo(args);
   if (args.rate == 0) args.rate = kDefaultEventRate;
-  return run_in_session({.port = args.port, .keep = args.keep},
+  return run_in_session({.port = args.port, .keep = args.keep, .has_storefront = true},
                         [&](runtime::Environment& env, DemoSession& session, runtime::StopToken stop) {
                           return run_live_demo(env, session, args, std::move(stop));
                         });
@@ -205,6 +206,7 @@ options of the shop:
   --postgres URL   also store the orders in this database, and maintain a warehouse table there from their changes
 
 The demo runs in a temporary directory that is deleted at the end. Its SQL is in demo/shop.sql or demo/sensors.sql.
+The shop also serves a page for shoppers, which calls the endpoints of demo/storefront.sql.
 
 With --postgres, it creates the schema weir_demo and a replication slot, and drops both at the end. The server needs
 wal_level = logical, and the user the REPLICATION attribute. The password is read from $PGPASSWORD.

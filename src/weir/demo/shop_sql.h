@@ -1,4 +1,4 @@
-// The texts of demo/shop.sql and demo/sensors.sql, embedded at build time.
+// The texts of the demos' SQL files and of the shop page, embedded at build time.
 #pragma once
 
 #include <string_view>
@@ -8,6 +8,10 @@ namespace weir::demo {
 extern const std::string_view kShopSql;
 inline constexpr std::string_view kShopTopic = "shop.events";  // the topic that the script's source reads
 inline constexpr std::string_view kShopUnit = "shop.sql";
+
+extern const std::string_view kStorefrontSql;
+extern const std::string_view kStorefrontPage;
+inline constexpr std::string_view kStorefrontUnit = "storefront.sql";
 
 extern const std::string_view kSensorsSql;
 inline constexpr std::string_view kSensorsTopic = "sensors";
