@@ -10,7 +10,9 @@ import { kHangLimit } from './waiting.mjs';
 
 export const program = process.env.WEIR_WEB_PROGRAM;
 // Omits the user's profiles and options. A node reads every WEIR_* variable as an option.
-const kEnvironment = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(WEIR_(?!SHARDS)|XDG_)/.test(name)));
+export const kEnvironment = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !/^(WEIR_(?!SHARDS)|XDG_)/.test(name)),
+);
 
 export class RealNode {
   home = mkdtempSync(join(tmpdir(), 'weir-node-'));

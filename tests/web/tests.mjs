@@ -10,6 +10,8 @@ const kGroups = [
   [90, 'browser', 'facts', 'access', 'sql'],
   [7, 'login'],
   [9, 'proxy'],
+  [9, 'endpoints'],
+  [7, 'storefront'],
   [10, 'sign_on'],
   [17, 'links'],
   [3, 'connectors'],

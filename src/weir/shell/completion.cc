@@ -13,9 +13,9 @@ namespace {
 
 constexpr std::string_view kBeginnings[] = {"BACKTEST", "CREATE", "DESCRIBE",  "DROP", "EXPLAIN",
                                             "SELECT",   "SHOW",   "SUBSCRIBE", "WITH"};
-constexpr std::string_view kCreated[] = {"ALERT", "MATERIALIZED VIEW", "OR REPLACE", "SOURCE", "VIEW"};
-constexpr std::string_view kDropped[] = {"ALERT", "MATERIALIZED VIEW", "SOURCE", "VIEW"};
-constexpr std::string_view kShown[] = {"ALERTS", "CREATE", "MATERIALIZED VIEWS", "SOURCES", "VIEWS"};
+constexpr std::string_view kCreated[] = {"ALERT", "ENDPOINT", "MATERIALIZED VIEW", "OR REPLACE", "SOURCE", "VIEW"};
+constexpr std::string_view kDropped[] = {"ALERT", "ENDPOINT", "MATERIALIZED VIEW", "SOURCE", "VIEW"};
+constexpr std::string_view kShown[] = {"ALERTS", "CREATE", "ENDPOINTS", "MATERIALIZED VIEWS", "SOURCES", "VIEWS"};
 constexpr std::string_view kWords[] = {"AND",      "AS",   "BETWEEN",   "CASE",          "COOLDOWN", "DELAY",    "DESC",
                                        "DISTINCT", "ELSE", "END",       "FILTER",        "FROM",     "GROUP BY", "HAVING",
                                        "ILIKE",    "IN",   "INTERVAL",  "IS NOT NULL",   "IS NULL",  "KEY",      "LIKE",

@@ -8,7 +8,7 @@ export interface Piece {
 
 const words =
   'select|from|where|group|order|by|having|create|source|materialized|view|alert|as|on|join|left|inner|and|or|not|case|when|then|else|end|filter|limit|' +
-  'table|sink|dashboard|insert|into|values|update|set|delete|primary|default|' +
+  'table|sink|dashboard|endpoint|insert|into|values|update|set|delete|primary|default|' +
   'desc|asc|interval|watermark|for|key|delay|cooldown|notify|backtest|send|resolved|wait|replace|with|in|is|null|between|distinct|tumble|hop|cumulate|session|count|sum|min|max|avg|email|webhook';
 const kKeywords = new Set(words.split('|'));
 

@@ -91,7 +91,7 @@
         <code>{selected.name}</code>
         {#if resource.error}is in an unknown state.
         {:else if text}{text.startsWith('has') ? '' : 'is'} <span class={tone}>{text}</span>.
-        {:else}is a {selected.kind}.{/if}
+        {:else}is {selected.kind === 'endpoint' ? 'an' : 'a'} {selected.kind}.{/if}
       </p>
     {:else if objects}<p class="say">There is no object <code>{route.id}</code>.</p>{/if}
   {/if}
@@ -142,7 +142,10 @@
   <div class="blank"><p>The schema <code>{schema}</code> has no objects.</p></div>
 {:else if objects}
   <div class="blank">
-    <p>This page shows how data flows from connectors, MQTT clients and topics through views to sinks, alerts and dashboards.</p>
+    <p>
+      This page shows how data flows from connectors, MQTT clients and topics through views to sinks, alerts, dashboards and
+      endpoints.
+    </p>
     <p>
       To start, open a <a href={href_of('topics')}>topic</a> and chart it, or create a source and a view in the
       <a href={href_of('sql')}>SQL editor</a>.

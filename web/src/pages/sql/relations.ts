@@ -12,9 +12,11 @@ export interface Relation {
   kind: string;
 }
 
+const kKindsWithoutRows = ['alert', 'sink', 'dashboard', 'endpoint', 'function'];
+
 export const relations = (): Relation[] => [
   ...(live.rows(kObjects) ?? [])
-    .filter(({ kind }) => kind !== 'alert' && kind !== 'sink' && kind !== 'dashboard' && kind !== 'function')
+    .filter(({ kind }) => !kKindsWithoutRows.includes(String(kind)))
     .map(({ name, kind }) => ({
       name: quoted(String(name)),
       kind: String(kind).replace('materialized ', ''),
@@ -35,6 +37,7 @@ const kSystemViews = [
   'mirrors',
   'nodes',
   'partitions',
+  'retention_holds',
   'topics',
   'views',
   'watermarks',
