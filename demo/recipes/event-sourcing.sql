@@ -1,15 +1,10 @@
--- The table creates its topic with unlimited retention.
-CREATE TABLE account_events (account text, version int, kind text, amount numeric(12,2))
-  WITH (partitions = 1);
-
--- If a version is written twice, the first record counts.
-CREATE VIEW ledger AS
-  SELECT DISTINCT ON (account, version) account, version,
-         CASE kind WHEN 'deposited' THEN amount WHEN 'withdrawn' THEN -amount ELSE 0 END AS change
-  FROM account_events
-  ORDER BY account, version, _offset;
+-- Each version can be written once. The events of an account share a partition, so consumers get them in order.
+CREATE TABLE account_events (
+  account text, version int, event_id uuid NOT NULL, amount numeric(12,2) NOT NULL,
+  PRIMARY KEY (account, version)
+) WITH (on_conflict = 'error', partition_by = 'account');
 
 CREATE MATERIALIZED VIEW balances AS
-  SELECT account, sum(change) AS balance, max(version) - count(*) AS missing_events
-  FROM ledger
+  SELECT account, sum(amount) AS balance, max(version) AS version
+  FROM account_events
   GROUP BY account;

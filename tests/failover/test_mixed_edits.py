@@ -23,6 +23,8 @@ NEW_SYNTAX = (
     ALERT.format("WITH (on_resolve = 'withdraw')", ""),
     ALERT.format("", ", reply_to => 'c@b.example'"),
     "ALTER ALERT large WITHDRAW",
+    "CREATE OR REPLACE TABLE strict (id int PRIMARY KEY) WITH (on_conflict = 'error')",
+    "CREATE OR REPLACE TABLE ordered (id int, n int, PRIMARY KEY (id, n)) WITH (partition_by = 'id')",
     "CREATE OR REPLACE VIEW fired AS SELECT alert FROM weir.firings",
 )
 
@@ -82,6 +84,7 @@ class EditUpgradeTest(ClusterTest):
         statements = (
             "CREATE SCHEMA old",
             "CREATE VIEW constant AS SELECT 1 AS n",
+            "CREATE ENDPOINT one AS SELECT 1 AS n",
             "CREATE VIEW today AS SELECT current_date, n FROM events",
             "CREATE VIEW dates AS SELECT date(_timestamp) FROM events",
         )

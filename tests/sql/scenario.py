@@ -17,6 +17,7 @@ class Kind(Enum):
 
     TOPIC = auto()  # creates the topic `name` with `sql` partitions
     WRITE = auto()  # DDL or DML that must succeed on both sides
+    CONDITIONAL = auto()  # the same, unless both report that it meets a key twice
     RECORDS = auto()  # PostgreSQL inserts rows; the envelopes that it returns are produced to the topic `name`
     VIEW = auto()  # creates the view `name` for the query
     STOP = auto()  # a clean restart
@@ -135,6 +136,22 @@ class Scenario:
             rows.append(f"({', '.join(texts.values())})")
         return "VALUES " + ", ".join(rows)
 
+    def conditional_insert(self, table: Relation, changeable: list[str]) -> str:
+        """An INSERT with ON CONFLICT, whose rows may repeat a key."""
+        rows = self.rows(table, self.rng.randint(1, 5))
+        if self.rng.random() < 0.3:
+            rows += self.rows(table, 1).replace("VALUES ", ", ", 1)
+        target = self.rng.choice([f"({', '.join(reversed(table.key))})", f"ON CONSTRAINT {table.name}_pkey"])
+        action = self.rng.choice(["DO NOTHING", f"{target} DO NOTHING"])
+        if self.rng.random() < 0.7:
+            columns = {f"{side}.{name}": sort for side in (table.name, "excluded") for name, sort in table.columns.items()}
+            name = self.rng.choice(changeable)
+            value = self.rng.choice([column for column, sort in columns.items() if sort == table.columns[name]] + ["DEFAULT"])
+            where = self.rng.choice(["", f" WHERE {table.name}.k < excluded.k", f" WHERE {table.name}.k IS DISTINCT FROM 2"])
+            counter = "" if name == "k" else f", k = ({table.name}.k % 100 + excluded.k % 100) % 7"
+            action = f"{target} DO UPDATE SET {name} = {value}{counter}{where}"
+        return f"INSERT INTO {table.name} {rows} ON CONFLICT {action} RETURNING id, k, s"
+
     def add_write(self, table: Relation) -> None:
         """One statement that changes rows."""
         scope = Scope({f"{table.name}.{name}": sort for name, sort in table.columns.items()}, rows=table.rows)
@@ -145,6 +162,8 @@ class Scenario:
         elif not table.key and self.rng.random() < 0.2:
             insert = f"INSERT INTO {table.name} (s, id) SELECT s, id FROM t0 WHERE id < {self.rng.randint(1, 4)}"
             self.steps.append(Step(Kind.WRITE, insert))
+        elif table.key and self.rng.random() < 0.3:
+            self.steps.append(Step(Kind.CONDITIONAL, self.conditional_insert(table, changeable)))
         elif not table.key or self.rng.random() < 0.55:
             insert = f"INSERT INTO {table.name} {self.rows(table, self.rng.randint(1, 5 if table.key else 3))}"
             replace = ", ".join(f"{name} = excluded.{name}" for name in changeable)

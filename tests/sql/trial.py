@@ -104,6 +104,8 @@ class Trial:
     def write(self, step: Step) -> Failure | None:
         """A statement that PostgreSQL rejects is not sent to Weir."""
         theirs = self.postgres.run(step.postgres_text())
+        if step.kind == Kind.CONDITIONAL and theirs.state == "21000":
+            return self.judge(step, theirs, self.ask(step.text()))
         if theirs.state:
             self.counts["undecided"] += 1
             return None
@@ -168,7 +170,7 @@ class Trial:
             match step.kind:
                 case Kind.TOPIC:
                     self.weir.create_topic(step.name, int(step.text()))
-                case Kind.WRITE | Kind.RECORDS:
+                case Kind.WRITE | Kind.CONDITIONAL | Kind.RECORDS:
                     failure = self.write(step)
                 case Kind.VIEW:
                     failure = self.create_view(step)

@@ -8,6 +8,7 @@ from collections import defaultdict
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from pathlib import Path
+from uuid import UUID
 
 from support.postgres import PostgresTest
 
@@ -63,17 +64,9 @@ def funnel_of(steps):
     return [(day, *map(len, users)) for day, users in days.items()]
 
 
-def ledger_of(events):
-    """For each account, the change of each version."""
-    ledger = defaultdict(dict)
-    for event in events:
-        sign = {"deposited": 1, "withdrawn": -1}.get(event["kind"], 0)
-        ledger[event["account"]].setdefault(event["version"], sign * event["amount"])
-    return ledger.items()
-
-
 def balances_of(events):
-    return [(name, sum(changes.values()), len(set(range(1, max(changes))) - set(changes))) for name, changes in ledger_of(events)]
+    accounts = grouped(events, lambda event: event["account"])
+    return [(name, total(own, "amount"), max(event["version"] for event in own)) for name, own in accounts]
 
 
 class RecipesTest(PostgresTest):
@@ -330,23 +323,27 @@ class RecipesTest(PostgresTest):
     def test_event_sourcing(self):
         """Property: the view, AS OF and a later view agree with the log. Fails if a version counts twice or is replaced."""
         as_of, turnover = BLOCKS[-2:]
+        (append,) = re.findall(r"^    (INSERT INTO account_events .*);$", PAGE, re.MULTILINE)
         cutoff = int(datetime.fromisoformat(as_of.split("'")[1]).timestamp()) * 1000
-        kinds = ("deposited", "withdrawn", "audited")
-        events = [
-            {"account": account, "version": version, "kind": self.random.choice(kinds), "amount": self.amount()}
-            for account in "abcd"
-            for version in [*range(1, 30), *range(1, 6)]
-        ]
-        first, second = self.disordered_halves(events)
         self.load("event-sourcing.sql", "account_events", partitions=None)
-        self.send(first, partitions=1, timestamp=cutoff)
-        self.expect("balances", balances_of(first))
+        log = [
+            {"account": account, "version": version, "amount": self.amount()}
+            for account in ("ann", "bob")
+            for version in (1, 2, 3)
+        ]
+        for event in log:
+            key = json.dumps({"account": event["account"], "version": event["version"]}, separators=(",", ":"))
+            self.send([event | {"event_id": UUID(int=0)}], partitions=1, key=key, timestamp=cutoff)
+        self.expect("balances", balances_of(log))
         earlier = self.node.query("SELECT * FROM balances")
+        append = append.replace("$1", f"'{UUID(int=1)}'").replace("$2", f"'{UUID(int=2)}'")
+        self.node.query(append)
+        log += [{"account": "ann", "version": version, "amount": Decimal(amount)} for version, amount in ((4, -30), (5, -1))]
         self.node.restart()
-        self.send(second, partitions=1, timestamp=cutoff + 1)
-        self.node.query("INSERT INTO account_events VALUES ('e', 2, 'deposited', 1.50)")
-        log = [*first, *second, {"account": "e", "version": 2, "kind": "deposited", "amount": Decimal("1.50")}]
+        for repeated in (append, append.replace("'ann', 4", "'ann', 6")):
+            self.assertIn("duplicate key", self.node.psql(repeated).stderr)
         self.expect("balances", balances_of(log))
         self.assertCountEqual(self.node.query(as_of), earlier)
         self.node.query(turnover)
-        self.expect("turnover", [(account, sum(map(abs, changes.values()))) for account, changes in ledger_of(log)])
+        accounts = grouped(log, lambda event: event["account"])
+        self.expect("turnover", [(account, sum(abs(event["amount"]) for event in own)) for account, own in accounts])

@@ -34,9 +34,15 @@ struct CopyInput {
   bool is_last = false;
 
   // The rest is for the engine only.
+  struct Key {
+    std::string bytes;  // as in columnar/row.h
+    uint64_t line = 0;
+  };
   struct Records {
     std::string bytes;                   // the key and then the value of each record
     std::vector<int32_t> sizes;          // two for each record; -1 for no key
+    std::vector<int32_t> partitions;     // with partition_by: one for each record
+    std::vector<Key> keys;               // with on_conflict = 'error': the primary key of each record
     std::shared_ptr<const void> memory;  // charges them to the memory budget
   };
   std::shared_ptr<const sql::Object> target;  // as of the first call

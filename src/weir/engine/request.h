@@ -14,8 +14,9 @@
 
 namespace weir::engine {
 
-struct CopyInput;  // copy_input.h
-struct OwnWrites;  // own_writes.h
+struct CopyInput;     // copy_input.h
+struct OwnWrites;     // own_writes.h
+struct PlannedWrite;  // generic_plan.h
 
 struct Request {
   // The fields that the binder sets can be read once the call has returned; `effects` once a row has been returned or the query
@@ -30,9 +31,11 @@ struct Request {
   // The permissions that a query must keep while its rows are fetched. Constant once the call has returned.
   auth::Caller caller = internal_caller();
   std::vector<RequiredPrivilege> required;
-  std::shared_ptr<CopyInput> copy;        // set by the session for COPY FROM
-  std::shared_ptr<OwnWrites> own_writes;  // null without a session
-  uint64_t table_ticket = 0;              // for TableCaches::read(); set while UPDATE or DELETE runs its query
+  std::shared_ptr<CopyInput> copy;              // set by the session for COPY FROM
+  std::shared_ptr<OwnWrites> own_writes;        // null without a session
+  uint64_t table_ticket = 0;                    // for TableCaches::read(); set while UPDATE or DELETE runs its query
+  bool is_write = false;                        // Engine::plan() is given an INSERT, UPDATE or DELETE
+  std::shared_ptr<PlannedWrite> planned_write;  // set by the session if it has a plan for the text of Engine::execute()
 };
 using RequestPtr = std::shared_ptr<Request>;
 

@@ -147,6 +147,7 @@ const std::shared_ptr<const Session::Bindable>& Session::bindable_of(Prepared& p
     prepared.bindable = std::make_shared<const Bindable>(
         prepared.text, prepared.parameters, prepared.kind,
         prepared.kind == StatementKind::kQuery ? QueryTemplate::of(prepared.text, prepared.parameters) : std::nullopt,
+        prepared.kind == StatementKind::kWrite ? QueryTemplate::of(prepared.text, prepared.parameters) : std::nullopt,
         prepared.counts);
   }
   return prepared.bindable;
@@ -272,10 +273,15 @@ Task<Result<Session::Outcomes>> Session::run_bound(std::shared_ptr<const Bindabl
     Outcomes outcomes = co_await run_cached(&*statement->query, values);
     if (!outcomes.empty()) co_return outcomes;
   }
+  std::shared_ptr<engine::PlannedWrite> planned;
+  if (statement->write) planned = co_await plans_.write(&*statement->write, values);
   WEIR_CO_TRY(const BoundText bound, co_await bind_literals(statement.get(), &values));
-  WEIR_CO_TRY(const std::optional<ScriptStatement> first, co_await parse_with(&first_statement, bound.text()));
+  std::optional<ScriptStatement> first = ScriptStatement{bound.text(), StatementKind::kWrite};
+  if (planned == nullptr) {
+    WEIR_CO_TRY(first, co_await parse_with(&first_statement, bound.text()));
+  }
   const ScriptStatement found = first.value_or(ScriptStatement{bound.text()});
-  Result<Outcomes> outcomes = co_await run(found);
+  Result<Outcomes> outcomes = co_await run(found, std::move(planned));
   if (!outcomes) co_return fail(bound.map_error_position(map_position_to_whole(outcomes.error(), found.text, bound.text())));
   co_return outcomes;
 }

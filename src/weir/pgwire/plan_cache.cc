@@ -72,8 +72,10 @@ Task<PlanCache::Entry*> PlanCache::find(const QueryTemplate* query, std::span<co
     co_return nullptr;
   }
   if (entry.plan == nullptr) {
+    const CallContext call_context = session_.make_call_context("");
+    call_context.request->is_write = query->is_write();
     const Result<engine::GenericPlanPtr> plan =
-        co_await calls_.wait_for(backend.plan(query->text(bound), query->parameter_count(), session_.make_call_context("")));
+        co_await calls_.wait_for(backend.plan(query->text(bound), query->parameter_count(), call_context));
     entry.plan = plan.value_or(nullptr);
   }
   if (entry.plan != nullptr) co_return &entry;
@@ -87,7 +89,7 @@ Task<std::shared_ptr<RowReader>> PlanCache::read(const QueryTemplate* query, std
   if (std::exchange(turn_, executor.now()) != executor.now()) reads_in_turn_ = 0;
   if (++reads_in_turn_ > kReadsPerTurnMax) co_await runtime::yield(executor);
   Entry* const entry = co_await find(query, bound);
-  if (entry == nullptr) co_return nullptr;
+  if (entry == nullptr || entry->plan->read == nullptr) co_return nullptr;
   const engine::GenericPlan& plan = *entry->plan;
   engine::DirectRead::Pin pin = plan.read->try_pin(executor.now());
   if (pin == nullptr) {
@@ -107,8 +109,16 @@ Task<std::shared_ptr<RowReader>> PlanCache::read(const QueryTemplate* query, std
   co_return std::make_shared<RowReader>(calls_, engine::FetchedRows{std::move(*rows)}, plan.request);
 }
 
-std::optional<engine::ResultChunk> PlanCache::run(const engine::GenericPlan& plan, const engine::ServedRows& rows,
-                                                  const QueryTemplate& query, std::span<const ParameterText> bound) const {
+Task<std::shared_ptr<engine::PlannedWrite>> PlanCache::write(const QueryTemplate* query, std::span<const ParameterText> bound) {
+  if (!query->is_write()) co_return nullptr;
+  const Entry* const entry = co_await find(query, bound);
+  if (entry == nullptr) co_return nullptr;
+  std::optional<std::vector<columnar::Value>> values = parameters_of(*entry->plan, *query, bound);
+  co_return values ? std::make_shared<engine::PlannedWrite>(entry->plan, std::move(*values)) : nullptr;
+}
+
+std::optional<std::vector<columnar::Value>> PlanCache::parameters_of(const engine::GenericPlan& plan, const QueryTemplate& query,
+                                                                     std::span<const ParameterText> bound) const {
   std::vector<columnar::Value> values;
   values.reserve(plan.parameters.size() + 1);
   size_t bytes = 0;
@@ -122,7 +132,14 @@ std::optional<engine::ResultChunk> PlanCache::run(const engine::GenericPlan& pla
     values.push_back(std::move(*value));
   }
   values.push_back({{columnar::TypeKind::kTimestamptz}, environment_.clock.wall_ms() * 1000});
-  const columnar::ParameterScope parameters(values);
+  return values;
+}
+
+std::optional<engine::ResultChunk> PlanCache::run(const engine::GenericPlan& plan, const engine::ServedRows& rows,
+                                                  const QueryTemplate& query, std::span<const ParameterText> bound) const {
+  const std::optional<std::vector<columnar::Value>> values = parameters_of(plan, query, bound);
+  if (!values) return std::nullopt;
+  const columnar::ParameterScope parameters(*values);
   return plan.read->run(rows);
 }
 

@@ -1,4 +1,4 @@
-// The plans of the lookups that one session repeats, and their execution on the session's shard.
+// The plans of the lookups and writes that one session repeats. Lookups are executed on the session's shard.
 //
 // Owner: Session, which makes one call at a time.
 //
@@ -57,9 +57,14 @@ class PlanCache {
   Task<Entry*> find(const QueryTemplate* query, std::span<const ParameterText> bound);
   // All rows of the query, or null.
   Task<std::shared_ptr<RowReader>> read(const QueryTemplate* query, std::span<const ParameterText> bound);
+  // For engine::Request::planned_write. It may be null.
+  Task<std::shared_ptr<engine::PlannedWrite>> write(const QueryTemplate* query, std::span<const ParameterText> bound);
 
  private:
   Entry& entry_for(std::string text);
+  // Nullopt if a value is invalid or too long.
+  std::optional<std::vector<columnar::Value>> parameters_of(const engine::GenericPlan& plan, const QueryTemplate& query,
+                                                            std::span<const ParameterText> bound) const;
   std::optional<engine::ResultChunk> run(const engine::GenericPlan& plan, const engine::ServedRows& rows,
                                          const QueryTemplate& query, std::span<const ParameterText> bound) const;
 

@@ -96,7 +96,7 @@ Task<Result<void>> Session::run_script(std::string_view text) {
   }
 }
 
-Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
+Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement, std::shared_ptr<engine::PlannedWrite> planned) {
   WEIR_CO_CHECK(check_statement_size(statement.text.size()));
   std::optional<SessionCommand> command;
   if (statement.kind == StatementKind::kCommand) {
@@ -110,7 +110,7 @@ Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
   if (own_writes_ == nullptr && (statement.kind == StatementKind::kWrite || statement.kind == StatementKind::kCopy))
     own_writes_ = std::make_shared<engine::OwnWrites>();
   if (statement.kind == StatementKind::kWrite || statement.kind == StatementKind::kOther)
-    co_return co_await execute_text(statement.text);
+    co_return co_await execute_text(statement.text, std::move(planned));
   if (statement.kind == StatementKind::kExecute) co_return co_await execute_prepared(statement.text);
   Outcomes outcomes(1);
   if (command) {
@@ -129,7 +129,12 @@ Task<Result<Session::Outcomes>> Session::run_with_constants(ScriptStatement stat
     Outcomes outcomes = co_await run_cached(&*query, {});
     if (!outcomes.empty()) co_return outcomes;
   }
-  co_return co_await run(statement);
+  std::shared_ptr<engine::PlannedWrite> planned;
+  if (const auto write = statement.kind == StatementKind::kWrite ? QueryTemplate::of(statement.text, {}) : std::nullopt) {
+    (void)parsed_settings();  // as in run_cached()
+    planned = co_await plans_.write(&*write, {});
+  }
+  co_return co_await run(statement, std::move(planned));
 }
 
 Task<Session::Outcomes> Session::run_cached(const QueryTemplate* query, std::span<const ParameterText> bound) {
@@ -231,15 +236,17 @@ Task<Result<std::shared_ptr<RowReader>>> Session::open_row_reader(std::string_vi
   co_return rows;
 }
 
-Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
-  warn_of_database(sql);
+Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql, std::shared_ptr<engine::PlannedWrite> planned) {
+  if (planned == nullptr) warn_of_database(sql);
   const CallContext call_context = make_call_context(sql);
+  call_context.request->planned_write = planned;
   WEIR_CO_TRY(std::vector<engine::StatementResult> results,
               co_await calls_.wait_for_outcome(calls_.backend().execute(std::string(sql), call_context)));
   WEIR_CO_CHECK(co_await apply_effects(&call_context.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
     Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warnings = result.warnings, .notices = result.notices});
+    outcome.is_from_cached_plan = planned != nullptr && planned->was_used;
     if (result.rows) {
       outcome.rows = std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(result.rows->schema)),
                                                  result.rows->rows, result.rows->warnings);

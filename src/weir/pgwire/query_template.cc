@@ -14,12 +14,17 @@ namespace {
 // Finds the places where a constant is only a value, unlike those in ORDER BY 2, numeric(4, 1) and INTERVAL '1 day'.
 class ValuePositions {
  public:
+  explicit ValuePositions(bool is_write) : is_write_(is_write) {}
+
   bool expects_value() const { return expects_value_; }
   void advance(const sql::Token& token) {
     static constexpr std::string_view kComparisons[] = {"=", "<>", "<", "<=", ">", ">="};
     static constexpr std::string_view kWords[] = {"between", "and", "in", "any"};
     const bool is_type = std::exchange(follows_cast_, token.is_symbol("::"));
-    if (token.kind == sql::TokenKind::kName) {
+    const bool follows_row = std::exchange(follows_parenthesis_, token.is_symbol(")"));
+    if (is_write_ && (token.is_word("values") || (has_rows_ && follows_row && token.is_symbol(",")))) {
+      has_rows_ = expects_value_ = true;
+    } else if (token.kind == sql::TokenKind::kName) {
       expects_value_ = is_among(kWords, token.text) || (expects_value_ && token.text == "array");
       is_in_list_ = is_in_list_ && is_type;
     } else if (token.is_symbol("(") || token.is_symbol("[")) {
@@ -33,6 +38,9 @@ class ValuePositions {
   }
 
  private:
+  bool is_write_;
+  bool has_rows_ = false;  // after the VALUES of a write
+  bool follows_parenthesis_ = false;
   bool expects_value_ = false;
   bool is_in_list_ = false;
   bool follows_cast_ = false;
@@ -56,10 +64,12 @@ std::optional<QueryTemplate> QueryTemplate::of(std::string_view query, std::span
   if (query.size() > kTextBytesMax) return std::nullopt;
   const std::vector<sql::Token> tokens = sql::tokens_of(query);
   const auto is_from = [](const sql::Token& token) { return token.is_word("from"); };
-  if (tokens.back().kind == sql::TokenKind::kError || std::ranges::none_of(tokens, is_from)) return std::nullopt;
   QueryTemplate made;
+  made.is_write_ = tokens.front().is_word("insert") || tokens.front().is_word("update") || tokens.front().is_word("delete");
+  if (tokens.back().kind == sql::TokenKind::kError || (!made.is_write_ && std::ranges::none_of(tokens, is_from)))
+    return std::nullopt;
   made.text_.reserve(2 * query.size());
-  ValuePositions positions;
+  ValuePositions positions(made.is_write_);
   const auto add_parameter = [&] { made.text_.append("$").append(std::to_string(made.parameter_count())); };
   for (size_t i = 0; i + 1 < tokens.size(); positions.advance(tokens[i++])) {
     const sql::Token& token = tokens[i];

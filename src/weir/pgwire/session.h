@@ -66,6 +66,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
     std::vector<Oid> parameters;
     std::optional<StatementKind> kind;
     std::optional<QueryTemplate> query;
+    std::optional<QueryTemplate> write;
     std::shared_ptr<PlanCounts> counts;
   };
   struct Prepared {
@@ -132,8 +133,9 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   // queries.cc: statements
   Task<Result<void>> query(std::string_view text);
   Task<Result<void>> run_script(std::string_view text);
-  Task<Result<Outcomes>> run(ScriptStatement statement);
-  // Like run(), but a query may use the plan of one that differs only in its constants.
+  // `planned` is null, or the plan of `statement`.
+  Task<Result<Outcomes>> run(ScriptStatement statement, std::shared_ptr<engine::PlannedWrite> planned);
+  // Like run(), but a statement may use the plan of one that differs only in its constants.
   Task<Result<Outcomes>> run_with_constants(ScriptStatement statement);
   // Empty if the query must go to the engine.
   Task<Outcomes> run_cached(const QueryTemplate* query, std::span<const ParameterText> bound);
@@ -144,7 +146,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   void warn_of_database(std::string_view sql);
   Task<Result<void>> apply_effects(const sql::SessionContext* context);
   Task<Result<std::shared_ptr<RowReader>>> open_row_reader(std::string_view sql);
-  Task<Result<Outcomes>> execute_text(std::string_view sql);
+  Task<Result<Outcomes>> execute_text(std::string_view sql, std::shared_ptr<engine::PlannedWrite> planned);
   Task<Result<Outcome>> declare(std::string_view text);
   Task<Result<Outcome>> fetch(std::string_view text);
   // results.cc

@@ -11,5 +11,7 @@ namespace weir::sql {
 // Returns nullopt if `text` is not one valid query, if the plan is too large to keep, or if it depends on more than the catalog,
 // the user, TimeZone and DateStyle: on a value, on the time of planning, or on the session. `catalog` has a session.
 std::optional<Prepared> prepare_generic(std::string_view text, Catalog& catalog, std::vector<columnar::Type>& parameters);
+// The same for an UPDATE, a DELETE, or an INSERT with VALUES.
+std::optional<Prepared> prepare_generic_write(std::string_view text, Catalog& catalog, std::vector<columnar::Type>& parameters);
 
 }  // namespace weir::sql

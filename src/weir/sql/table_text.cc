@@ -6,6 +6,7 @@
 
 #include "weir/base/text.h"
 #include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/text_edits.h"
@@ -17,6 +18,15 @@ void rename_in_watermark(const WatermarkClause& watermark, const std::string& na
   edits.replace_name(watermark.column, name);
   const Expr& time = watermark.value->operands.empty() ? *watermark.value : *watermark.value->operands.front();
   if (time.kind == Expr::Kind::kName) edits.replace_name(time.words.front(), name);
+}
+
+void rename_in_partition_by(const CreateTableStatement& table, const std::string& from, const std::string& to, TextEdits& edits) {
+  const std::span<const Identifier> columns = std::span(table.key).first(partition_by_count(table));
+  if (std::ranges::count(columns, from, &Identifier::text) == 0) return;
+  std::vector<std::string> names;
+  for (const Identifier& column : columns) names.push_back(print_name(column.text == from ? to : column.text));
+  edits.replace(find_option(table.options, kPartitionByOption)->value.at,
+                print_string(fmt::format("{}", fmt::join(names, ", "))));
 }
 
 }  // namespace
@@ -99,6 +109,7 @@ void TableText::rename_column(const ColumnDeclaration& column, const std::string
   }
   if (syntax_.watermark && syntax_.watermark->column.text == column.name.text)
     rename_in_watermark(*syntax_.watermark, name, edits);
+  rename_in_partition_by(syntax_, column.name.text, name, edits);
   apply(edits);
 }
 

@@ -24,6 +24,12 @@ def upsert(table, connection, names, rows):
     connection.execute(statement.on_conflict_do_update(index_elements=["id"], set_={"name": statement.excluded.name}))
 
 
+def insert_missing():
+    statement = insert(Author).values([{"id": 1, "name": "Nobody"}, {"id": 12, "name": "Lu"}])
+    with engine.begin() as connection:
+        return connection.execute(statement.on_conflict_do_nothing(index_elements=["id"]).returning(Author.id)).all()
+
+
 def copy():
     pandas.read_sql("SELECT id, title, at, score FROM posts", engine).to_sql("copied", engine, index=False)
     return pandas.read_sql_table("copied", engine).sort_values("id").to_dict("records")
@@ -46,6 +52,7 @@ show(
     rows=lambda: pandas.read_sql_table("posts", engine).sort_values("id").to_dict("records"),
     counts=lambda: pandas.read_sql(counts.where(Author.id < 9).order_by(Author.id), engine).to_dict("records"),
     append=lambda: (append(4), append(6, "multi"), append(1, upsert)),
+    insert_missing=lambda: [tuple(row) for row in insert_missing()],
     copy=copy,
     write=write,
 )

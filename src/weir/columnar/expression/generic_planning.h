@@ -21,6 +21,8 @@ class GenericPlanning {
   // Nullopt unless typed parameters are in use on this thread.
   static std::optional<size_t> parameter_count() { return current_ == nullptr ? std::nullopt : current_->parameter_count_; }
 
+  static bool is_active() { return current_ != nullptr; }
+
   // Records that the plan could differ from the one for literals, or from the one of a later execution.
   static void reject() {
     if (current_ != nullptr) current_->is_rejected_ = true;

@@ -25,7 +25,9 @@ class RowCopier {
     control_.set_pool(context.query_pool, internal_caller());
     // The rows have their IDs already.
     auto table = std::make_shared<sql::Object>(*altered.object);
-    table->table = std::make_shared<const sql::TableConstraints>(sql::TableConstraints{table->table->required, {}});
+    auto constraints = std::make_shared<sql::TableConstraints>(*table->table);
+    constraints->has_row_id = false;
+    table->table = std::move(constraints);
     insert_ = {.table = std::move(table), .rows = {}, .columns = altered.alteration->copied_columns};
   }
 
@@ -35,7 +37,9 @@ class RowCopier {
     }
     std::vector<std::string> names;
     for (const columnar::Field& field : old_fields_) names.push_back(sql::print_quoted_name(field.name));
-    const std::string query = fmt::format("SELECT {} FROM {}", fmt::join(names, ", "), sql::print_quoted_name(table_.name));
+    // With partition_by, consumers rely on the order of the rows of different keys.
+    const std::string query = fmt::format("SELECT {} FROM {}{}", fmt::join(names, ", "), sql::print_quoted_name(table_.name),
+                                          table_.table->partition_by > 0 ? " ORDER BY _partition, _offset" : "");
     // Each partition is read in its order, and keeps its rows.
     WEIR_CO_TRY(FetchedRows rows, co_await queries_.open_cursor(query, false, kCopyFetchTimeMax, internal_caller(), nullptr));
     for (;;) {

@@ -8,6 +8,8 @@
 #include "weir/client/admin.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/ddl/stored_rows_check.h"
+#include "weir/engine/query_error.h"
+#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/stored_columns.h"
@@ -164,6 +166,7 @@ class TableRedefiner {
     TopicNotes& notes = table->notes;
     WEIR_CO_TRY(table->extent, co_await read_topic_extent(&context_, notes.topic()));
     if (table->is_replacement) {
+      WEIR_CO_CHECK(co_await declare_partitions(table));
       notes.note_missing_values(sql::TableText(table->previous));
       noted_topics_.insert(notes.topic());
       co_return co_await keep_rows(table);
@@ -171,11 +174,39 @@ class TableRedefiner {
     notes.check_id(table->extent.id);
     if (!table->extent.has_records()) {
       notes.forget_records();
-      co_return Result<void>();
+      co_return co_await declare_partitions(table);
     }
     if (const TableTopic* const noted = notes.find(Fact::kDefinition, table->name)) table->previous = noted->value;
+    WEIR_CO_CHECK(co_await declare_partitions(table));
     if (should_start_empty(*table)) co_return co_await start_empty(table);
     co_return co_await keep_rows(table);
+  }
+
+  static bool depends_on_partitions(const sql::TableText& table) {
+    return table.option(sql::kPartitionByOption) || table.option(sql::kOnConflictOption) == "error";
+  }
+
+  // The statement records the number of partitions, because all nodes must send a key to the same one.
+  Task<Result<void>> declare_partitions(Definition* table) {
+    if (!depends_on_partitions(table->next) || table->next.option("partitions")) co_return Result<void>();
+    std::string count = std::to_string(table->extent.ends.size());
+    if (!table->extent.exists()) {
+      client::Admin admin(context_.cluster);
+      client::NewTopic topic{.name = table->notes.topic(), .configs = {}};
+      WEIR_CO_TRY(const client::CreatedTopic trial,
+                  co_await admin.create_topic(std::move(topic), true, context_.patience(kTopicExtentTimeMax)));
+      count = std::to_string(std::max(trial.partitions, 1));
+    }
+    const sql::TableText old(table->previous);
+    const std::string declared = old.option("partitions").value_or(count);
+    if (table->is_replacement && table->extent.has_records() && depends_on_partitions(old) && declared != count) {
+      co_return fail(query_error(
+          SqlState::kObjectNotInPrerequisiteState,
+          fmt::format("the topic of table \"{}\" has {} partitions instead of {}", table->name, count, declared),
+          fmt::format("Copy the rows to a new table, or accept that keys change their partition with partitions = {}.", count)));
+    }
+    table->next.set_option("partitions", count);
+    co_return Result<void>();
   }
 
   bool should_start_empty(const Definition& table) const {
@@ -276,11 +307,17 @@ class TableRedefiner {
     if (!old) old = BoundTable::of(table->previous);
     if (old) old->omitted = old->text.columns().size() - sql::TableText(table->previous).columns().size();
     StoredRowsCheck check(context_, *text_.options.request, old ? &*old : nullptr, next, !table->is_replacement);
-    if (old && !has_same_key(*old, next)) {
+    const bool moves_keys = old && sql::partition_by_count(old->text.syntax()) != sql::partition_by_count(next.text.syntax());
+    if (moves_keys || (old && !has_same_key(*old, next))) {
       WEIR_CO_TRY(const bool is_empty, co_await check.has_only_deleted_rows());
       if (is_empty) co_return co_await start_empty(table);
     }
     WEIR_CO_CHECK(co_await check.run());
+    if (moves_keys) {
+      co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                                 fmt::format("cannot change partition_by of table \"{}\", because it has rows", table->name),
+                                 "Create a table on another topic, and copy the rows with INSERT ... SELECT."));
+    }
     if (text_.options.is_strict && table->is_replacement) WEIR_CO_CHECK(check_no_omitted_column(*table));
     if (!table->has_optional_fields) co_return Result<void>();
     for (const std::string& name : note_omitted_columns(sql::TableText(table->previous), table->next, table->notes)) {

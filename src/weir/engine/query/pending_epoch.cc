@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "weir/engine/query/map_steps.h"
+#include "weir/engine/map_steps.h"
 #include "weir/streams/batch_bytes.h"
 
 namespace weir::engine {

@@ -6,7 +6,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/work_scope.h"
-#include "weir/engine/query/map_steps.h"
+#include "weir/engine/map_steps.h"
 #include "weir/engine/query_error.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"

@@ -6,7 +6,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/engine/complete_results.h"
-#include "weir/engine/query/map_steps.h"
+#include "weir/engine/map_steps.h"
 #include "weir/engine/query/query_results.h"
 #include "weir/engine/query/query_run.h"
 #include "weir/engine/query/read_your_writes.h"

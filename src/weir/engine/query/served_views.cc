@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "weir/base/work_scope.h"
-#include "weir/engine/query/map_steps.h"
+#include "weir/engine/map_steps.h"
 #include "weir/engine/query/query_rows.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_reading.h"

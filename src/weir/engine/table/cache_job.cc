@@ -119,6 +119,16 @@ bool CacheJob::has_read(const StableRange& range) const {
   return std::ranges::equal(next, range.ends, std::ranges::greater_equal());
 }
 
+TableState CacheJob::state(const StableRange& range) const {
+  TableState state{range.topic, range.ends, view_->pin(), status_.bad_records};
+  for (const streams::Position& position : status_.frontier.positions) {
+    const auto index = static_cast<size_t>(position.partition.value());
+    if (position.topic == range.topic->id && index < state.ends.size())
+      state.ends[index] = std::max(state.ends[index], position.next);
+  }
+  return state;
+}
+
 Task<Result<void>> CacheJob::wait_for_epoch(Deadline deadline, runtime::StopToken stop) {
   co_return co_await changes_.wait(context_.env.executor, deadline, stop);
 }

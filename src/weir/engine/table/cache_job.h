@@ -35,6 +35,8 @@ class CacheJob final : private streams::JobListener {
   streams::View& view() const { return *view_; }
   // These describe the rows of the view.
   const streams::JobStatus& status() const { return status_; }
+  // `range` has been read.
+  TableState state(const StableRange& range) const;
   int64_t cut() const { return cut_; }
   bool has_input_warnings() const;
 

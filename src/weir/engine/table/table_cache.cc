@@ -46,6 +46,7 @@ Task<Result<StableRange>> TableCache::stable_range(uint64_t ticket, runtime::Sto
 }
 
 Task<std::shared_ptr<CacheJob>> TableCache::current_job(uint64_t ticket, runtime::StopToken stop) {
+  const MonoTime began = context_.env.executor.now();
   Result<StableRange> range = co_await stable_range(ticket, stop);
   WEIR_ASSERT(!is_closed_ || job_ == nullptr);
   if (job_ != nullptr && job_->is_stopped()) drop_job();
@@ -59,16 +60,38 @@ Task<std::shared_ptr<CacheJob>> TableCache::current_job(uint64_t ticket, runtime
     tasks_.spawn(&CacheJob::run, job_);
   }
   std::shared_ptr<CacheJob> job = job_;
-  const bool is_current = co_await job->catch_up(std::move(*range), stop);
+  const bool is_current = co_await job->catch_up(*range, stop);
   if (job == job_ && job->is_stopped()) drop_job();  // the replay needs the memory
   if (is_current) retry_delay_ = {};
+  if (is_current && job == job_) {
+    read_range_ = std::move(*range);
+    recent_until_ = began + kRecentStateAgeMax;
+  }
   co_return is_current ? std::move(job) : nullptr;
+}
+
+std::optional<TableState> TableCache::recent_state() {
+  if (use_view() == nullptr || context_.env.executor.now() >= recent_until_) return std::nullopt;
+  return job_->state(read_range_);
+}
+
+Task<Result<TableState>> TableCache::current_state(uint64_t ticket, runtime::StopToken stop) {
+  WEIR_CO_TRY(StableRange range, co_await stable_range(ticket, stop));
+  const std::shared_ptr<CacheJob> job = co_await current_job(ticket, stop);
+  if (job != nullptr && !job->is_stopped()) co_return job->state(range);
+  co_return TableState{std::move(range.topic), std::move(range.ends)};
+}
+
+streams::View* TableCache::use_view() {
+  used_at_ = context_.env.executor.now();
+  return job_ == nullptr || job_->is_stopped() ? nullptr : &job_->view();
 }
 
 void TableCache::drop_job() {
   if (job_ == nullptr) return;
   retry_delay_ = job_->has_failed() ? std::clamp(2 * retry_delay_, kFailedCacheDelayMin, kFailedCacheDelayMax) : Duration::zero();
   replays_until_ = context_.env.executor.now() + retry_delay_;
+  recent_until_ = {};
   std::exchange(job_, nullptr)->stop();
 }
 

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ namespace weir::engine {
 
 class TableCache : public std::enable_shared_from_this<TableCache> {
  public:
+  // A write notices deleted records and added partitions after this time at the latest.
+  static constexpr Duration kRecentStateAgeMax = 100ms;
+
   TableCache(EngineContext& context, runtime::TaskGroup& tasks, rpc::Lane lane, streams::SourceDefinition source)
       : context_(context), tasks_(tasks), lane_(lane), source_(std::move(source)) {}
 
@@ -30,6 +34,12 @@ class TableCache : public std::enable_shared_from_this<TableCache> {
   Task<Result<StableRange>> stable_range(uint64_t ticket, runtime::StopToken stop);
   // Returns the job once it has every record from before `ticket`, or null if the topic must be replayed.
   Task<std::shared_ptr<CacheJob>> current_job(uint64_t ticket, runtime::StopToken stop);
+  // The state of the job, if current_job() has returned it within kRecentStateAgeMax. It may lack the latest records.
+  std::optional<TableState> recent_state();
+  // As current_job(). The rows of the result are null if the topic must be replayed.
+  Task<Result<TableState>> current_state(uint64_t ticket, runtime::StopToken stop);
+  // Null unless a job is running.
+  streams::View* use_view();
   // Frees a job that has stopped or is outdated, or whose memory is needed.
   void maintain();
   void close();
@@ -49,6 +59,8 @@ class TableCache : public std::enable_shared_from_this<TableCache> {
   uint64_t wanted_ticket_ = 0;
   uint64_t confirmed_ticket_ = 0;
   StableRange range_;
+  StableRange read_range_;  // the last one that the job has read
+  MonoTime recent_until_;
   Result<void> last_request_;
   runtime::WaitQueue confirmations_;
   std::shared_ptr<CacheJob> job_;

@@ -99,6 +99,28 @@ void TableCaches::follow_catalog() {
   });
 }
 
+// Every INSERT needs the cache of such a table, and loading it reads the whole topic.
+bool TableCaches::is_kept(const std::string& name) const {
+  const sql::ObjectPtr object = store_.objects().catalog.find(name);
+  return object != nullptr && object->table != nullptr && object->table->rejects_existing_keys;
+}
+
+TableCache* TableCaches::existing_cache(const std::string& name) {
+  follow_catalog();
+  const auto found = caches_.find(name);
+  return found == caches_.end() ? nullptr : found->second.get();
+}
+
+streams::View* TableCaches::current_view(const std::string& table) {
+  TableCache* const cache = existing_cache(table);
+  return cache == nullptr ? nullptr : cache->use_view();
+}
+
+std::optional<TableState> TableCaches::recent_state(const std::string& table) {
+  TableCache* const cache = existing_cache(table);
+  return cache == nullptr ? std::nullopt : cache->recent_state();
+}
+
 TableCaches::CachePtr TableCaches::cache_of(const std::string& name) {
   if (context_.stop.stop_requested()) return nullptr;
   follow_catalog();
@@ -122,7 +144,7 @@ Task<void> TableCaches::maintain(TableCaches* self) {
     (void)co_await runtime::sleep_until(executor, executor.now() + kCacheCheckInterval, self->context_.stop.token());
     self->follow_catalog();
     std::erase_if(self->caches_, [&](const auto& entry) {
-      const bool is_idle = executor.now() > entry.second->used_at() + kCacheIdleTimeMax;
+      const bool is_idle = executor.now() > entry.second->used_at() + kCacheIdleTimeMax && !self->is_kept(entry.first);
       is_idle ? entry.second->close() : entry.second->maintain();
       return is_idle;
     });
@@ -157,16 +179,25 @@ Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* r
   co_return tables;
 }
 
-Task<Result<streams::EndOffsets>> TableCaches::stable_offsets(std::string table, uint64_t ticket, runtime::StopToken stop) {
+Task<Result<StableRange>> TableCaches::stable_offsets(std::string table, uint64_t ticket, runtime::StopToken stop) {
   const client::Patience patience{Deadline::at(context_.env.executor.now() + kStableOffsetsTimeMax), stop};
   for (int attempt = 0;; ++attempt) {
     const CachePtr cache = cache_of(table);
     if (cache == nullptr) co_return fail(SqlState::kUndefinedTable, fmt::format("table \"{}\" no longer exists", table));
     Result<StableRange> range = co_await cache->stable_range(attempt == 0 ? ticket : this->ticket(), stop);
-    if (range) co_return std::move(range->ends);
+    if (range) co_return range;
     if (!client::is_transport_failure(range.error().code())) co_return fail(range.error());
     WEIR_CO_CHECK(co_await context_.cluster.back_off(attempt, range.error(), patience));
   }
+}
+
+Task<Result<TableState>> TableCaches::current_state(std::string table, uint64_t ticket, runtime::StopToken stop) {
+  WEIR_CO_TRY(StableRange range, co_await stable_offsets(table, ticket, stop));
+  if (const CachePtr cache = cache_of(table)) {
+    Result<TableState> state = co_await cache->current_state(ticket, stop);
+    if (state) co_return state;
+  }
+  co_return TableState{std::move(range.topic), std::move(range.ends)};
 }
 
 Error TableCaches::with_cache_failure(Error error, const std::vector<std::string>& tables) const {

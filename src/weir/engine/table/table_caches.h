@@ -6,16 +6,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "weir/engine/catalog/object_store.h"
+#include "weir/engine/table/stable_range.h"
 #include "weir/runtime/task_group.h"
-#include "weir/streams/source/topic_progress.h"
-
-namespace weir::streams {
-class ViewSnapshot;
-}
 
 namespace weir::engine {
 
@@ -49,7 +46,12 @@ class TableCaches {
   // sources that the result omits, which also gives their errors. The tables of one database are at one cut, or all omitted.
   Task<std::vector<CachedTable>> read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop);
   // Offsets below which a later read with `ticket`, or a replay, has every record of `table`.
-  Task<Result<streams::EndOffsets>> stable_offsets(std::string table, uint64_t ticket, runtime::StopToken stop);
+  Task<Result<StableRange>> stable_offsets(std::string table, uint64_t ticket, runtime::StopToken stop);
+  // These two are described in table_cache.h. The first one does not wait.
+  std::optional<TableState> recent_state(const std::string& table);
+  Task<Result<TableState>> current_state(std::string table, uint64_t ticket, runtime::StopToken stop);
+  // The view of the table's running cache job, or null. It does not wait, and counts as a use of the cache.
+  streams::View* current_view(const std::string& table);
   // Adds a failed cache as the cause, if the replay of one of `tables` has run out of memory.
   Error with_cache_failure(Error error, const std::vector<std::string>& tables) const;
   Task<void> close();
@@ -59,6 +61,10 @@ class TableCaches {
 
   // Null unless `name` is a source with a key.
   CachePtr cache_of(const std::string& name);
+  // Null unless the table has a cache already.
+  TableCache* existing_cache(const std::string& name);
+  // Whether the cache stays while it is idle.
+  bool is_kept(const std::string& name) const;
   void follow_catalog();
   static Task<void> maintain(TableCaches* self);
 

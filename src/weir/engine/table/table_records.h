@@ -23,14 +23,18 @@ struct RowRecord {
   bool is_followed_by_tombstone = false;
   std::vector<columnar::Value> returned = {};  // the values of RETURNING
   std::optional<client::Stored> stored = {};
-  // For a copied row.
-  std::optional<PartitionIndex> partition = {};
-  TimestampMs timestamp = kNoTimestamp;
+  std::optional<PartitionIndex> partition = {};  // nullopt: by the key of the record
+  TimestampMs timestamp = kNoTimestamp;          // for a copied row
 
   // The size of a record batch with only this record.
   size_t batch_bytes() const;
   size_t returned_bytes() const;
+  size_t memory_bytes() const;
+  // For a table with a key, whose topic has `count` partitions.
+  PartitionIndex partition_among(size_t count) const;
 };
+
+size_t row_memory_bytes(std::span<const columnar::Value> row);
 
 inline std::optional<ByteView> bytes_of(const std::optional<std::string>& text) {
   return text ? std::optional(as_bytes(*text)) : std::nullopt;
@@ -50,6 +54,14 @@ Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::Sour
 
 // A new row of a table with row IDs gets one.
 Result<RowRecord> record_of_row(const sql::InsertRows& insert, TableEncoding& encoding, std::span<const columnar::Value> row);
+
+// The same for ON CONFLICT DO UPDATE. `old_key` is the column _key of the existing row.
+Result<RowRecord> record_of_updated_row(const sql::InsertRows& insert, const TableEncoding& encoding,
+                                        std::span<const columnar::Value> row, const columnar::Value& old_key);
+// The partition of a row with partition_by; otherwise nullopt. It stays the same if the topic gets more partitions.
+std::optional<PartitionIndex> partition_of_row(const sql::Object& table, std::span<const columnar::Value> row);
+// Errors: 23502 if `value` is NULL, and the column must not be.
+Result<void> check_not_null(const sql::Object& table, size_t column, const columnar::Value& value);
 
 // `row` starts with the declared columns and the row ID.
 Result<std::vector<columnar::Value>> returned_values(const sql::InsertRows& insert, std::span<const columnar::Value> row);

@@ -37,11 +37,7 @@ Result<size_t> TableUpdate::add(const columnar::Batch& found) {
   const auto keep = [&](uint32_t index, std::span<const columnar::Value> row) -> Result<size_t> {
     const PartitionIndex partition(found.columns[count - 2]->get<int32_t>(index));
     rows_[{partition, Offset(found.columns[count - 1]->get<int64_t>(index))}].assign(row.begin(), row.end());
-    size_t bytes = sizeof(RowRecord) + row.size_bytes();
-    for (const columnar::Value& value : row) {
-      if (const auto* const text = std::get_if<std::string>(&value.datum)) bytes += text->size();
-    }
-    return bytes;
+    return sizeof(RowRecord) + row_memory_bytes(row);
   };
   return for_each_table_row(statement_, found, failed, keep);
 }
@@ -109,6 +105,7 @@ Task<Result<void>> TableUpdate::add_record(const record::Record* old, const Row*
   const auto encode = [&]() -> Result<void> {
     if (keeps_key) {
       record.key = as_text(*old->key);
+      record.partition = partition_of_row(*statement_.table, *row);
       WEIR_TRY(record.returned, returned_values(statement_, *row));
     } else {
       WEIR_TRY(record, record_of_row(statement_, *encoding_, *row));

@@ -2,7 +2,8 @@
 //
 // Owner: QueryService, on the engine's shard.
 //
-// Invariants: statements write under the lock of their topic. INSERT shares it; UPDATE, DELETE and COPY hold all of it.
+// Invariants: statements write under the lock of their topic. A plain INSERT shares it. So does a statement that names its keys,
+// and it locks those too. Any other UPDATE or DELETE holds all of it, and so does COPY.
 #pragma once
 
 #include <map>
@@ -13,13 +14,17 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/client/producer.h"
+#include "weir/engine/generic_plan.h"
 #include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_control.h"
+#include "weir/engine/table/keyed_write.h"
 #include "weir/engine/table/table_caches.h"
 #include "weir/engine/table/table_records.h"
 
 namespace weir::engine {
+
+class ConditionalProducer;
 
 // Runs the query of a statement that writes rows.
 class SelectRunner {
@@ -30,6 +35,8 @@ class SelectRunner {
   // `consume` runs on the query pool, unless it `is_fast` and the batch is small.
   virtual Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
                                              QueryControl* control, Consumer consume, bool is_fast) = 0;
+  // Applies the setting weir.read_your_writes, as a query of `table` would.
+  virtual Task<Result<void>> wait_for_session_writes(std::string table, const Request* request, QueryControl* control) = 0;
 
  protected:
   ~SelectRunner() = default;
@@ -40,9 +47,11 @@ class TableWriter {
   TableWriter(EngineContext& context, CurrentReads deployment, TableCaches& caches, SelectRunner& select_runner)
       : context_(context), deployment_(deployment), caches_(caches), select_runner_(select_runner) {}
 
-  // UPDATE and DELETE lock the table at this process. So does the write of COPY, whose open transaction would hide the rows of a
-  // concurrent INSERT. `prepared` is an InsertRows.
+  // `prepared` is an InsertRows.
   Task<Result<StatementResult>> write_rows(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
+  // Returns nullopt if nothing was written, and the statement needs a plan for its values.
+  Task<Result<std::optional<StatementResult>>> write_planned(const PlannedWrite* planned, const PreparedQueries* queries,
+                                                             QueryControl* control);
   // Blocks the statements of this process that write to the topic, until the result is released.
   Task<Result<std::shared_ptr<const void>>> lock(std::string topic, runtime::StopToken stop);
   // Sets RowRecord::stored. Errors: the broker's error for the first failed record.
@@ -52,15 +61,34 @@ class TableWriter {
  private:
   struct Topic;
   struct Write;
+  enum class Attempt : uint8_t { kDone, kReadAgain, kDeclined };
 
   std::shared_ptr<Topic> topic_named(const std::string& name);
-  // Errors: kNotFound if the table was dropped or replaced after the statement was planned.
-  Result<streams::SourceDefinition> definition_of(const sql::InsertRows& insert) const;
-  Task<Result<void>> write_locked(Write* write, Topic* topic);
+  std::shared_ptr<ConditionalProducer> producer_for(Topic& topic, const client::TopicPtr& metadata);
+  // Valid until the catalog changes. Errors: kNotFound if the table was dropped or replaced after the statement was planned.
+  Result<const streams::SourceDefinition*> definition_of(const sql::InsertRows& insert) const;
+  Task<Result<void>> write_any(Write* write);
+  // Releases the locks.
+  static Result<StatementResult> finish(Write& write, const std::string& tag, const Result<void>& written);
   // Runs the statement's query, and validates all records.
   Task<Result<std::vector<RowRecord>>> records_of(Write* write);
+  // The last checks before `records` are written.
+  Task<Result<void>> prepare_to_store(Write* write, std::span<const RowRecord> records);
   // Runs the statement again for the rows that another process or a producer has changed meanwhile.
-  Task<Result<void>> change_rows(Write* write, Topic* topic);
+  Task<Result<void>> change_rows(Write* write);
+  // Lets other statements write meanwhile, as those of other nodes do. Errors: 55006 if `stored_at` is too long ago.
+  Task<Result<void>> pause_after_conflict(Write* write, MonoTime stored_at);
+
+  // table_writer_keys.cc
+  Task<Result<void>> insert_conditionally(Write* write);
+  // These two return false if nothing was written, and the statement needs change_rows().
+  Task<Result<bool>> change_row(Write* write, const RowChange* change);
+  Task<Result<bool>> write_keys(Write* write, KeyedWrite* keyed);
+  Task<Result<Attempt>> attempt_keys(Write* write, KeyedWrite* keyed, TableState* state, bool is_current);
+  Task<Result<TableState>> read_table_state(Write* write);
+  // Takes the snapshot of `state`.
+  Task<Result<void>> find_existing_rows(Write* write, ExistingRows* existing, TableState* state);
+  Task<Result<void>> copy_new_keys(Write* write);
 
   EngineContext& context_;
   const CurrentReads deployment_;

@@ -10,7 +10,7 @@
 //   partition; below, one that was not added is TRANSACTION_ABORTABLE (11) or INVALID_TXN_STATE. Requests of one connection reach
 //   the logs in their order all the same.
 //   A batch that follows one rejected with a retriable error gets the same error (server/rejected_batches.h).
-//   With weir_read_end, the append is conditional (server/recent_keys.h).
+//   With weir_read_end, the append is conditional (server/recent_keys.h). Without records, it only confirms that.
 #include <algorithm>
 #include <map>
 #include <vector>
@@ -352,7 +352,10 @@ std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& r
       const RejectedBatches::Target target{topic.name, topic.topic_id, wanted.index};
       const SharedBytes records = wanted.records.joined();
       std::optional<Pending> queued;
-      if (!partition) {
+      if (wanted.weir_read_end != kNoOffset && records.size() == 0) {
+        answer.base_offset = kNoOffset;
+        answer.weir_checked_keys = true;
+      } else if (!partition) {
         refuse(answer, partition.error());
       } else if (const Result<void> in_order = rejected.check(target, records.view()); !in_order) {
         refuse(answer, in_order.error());

@@ -10,6 +10,7 @@
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 
 namespace weir::sql {
@@ -18,7 +19,8 @@ namespace {
 
 constexpr std::string_view kSinkTopicOptions[] = {"topic", "format",           "key",       "partitions", "transactional",
                                                   "ttl",   "allowed_lateness", "on_change", "on_delete"};
-constexpr std::string_view kTableTopicOptions[] = {"topic", "format", "partitions", kIdleTimeoutOption};
+constexpr std::string_view kTableTopicOptions[] = {"topic",           "format",          "partitions", kIdleTimeoutOption,
+                                                   kOnConflictOption, kPartitionByOption};
 constexpr int32_t kPartitionsMax = 100'000;
 
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
@@ -34,7 +36,8 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
   } else if (is_sink ? is_format_option(option) || option.name.text == "key" || option.name.text == "on_delete"
-                     : option.name.text == kIdleTimeoutOption) {
+                     : option.name.text == kIdleTimeoutOption || option.name.text == kOnConflictOption ||
+                           option.name.text == kPartitionByOption) {
     return {};
   } else if (option.name.text == "partitions") {
     const auto partitions = parse_integer<int32_t>(value, {.min = 1, .max = kPartitionsMax});

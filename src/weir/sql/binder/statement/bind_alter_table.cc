@@ -7,6 +7,7 @@
 #include "weir/sql/binder/expression/assignment.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
@@ -265,6 +266,15 @@ class AlterTableBinder {
   }
 
   Result<Prepared> finish() {
+    if (edited_.syntax().key.empty()) {
+      edited_.drop_option(kOnConflictOption);
+      edited_.drop_option(kPartitionByOption);
+    } else if (edited_.option(kPartitionByOption) && partition_by_count(edited_.syntax()) == 0) {
+      return text_.error_at(
+          name_.at, SqlState::kInvalidTableDefinition,
+          fmt::format("the primary key of table \"{}\" must begin with the columns of partition_by", name_.text),
+          "create a new table, and copy the rows with INSERT ... SELECT");
+    }
     if (copies_rows_ && resolutions_ != nullptr && !resolutions_->copy_topic.empty()) {
       edited_.set_option("topic", resolutions_->copy_topic);
       edited_.drop_option(streams::kTableStartOption);

@@ -1,4 +1,4 @@
-// INSERT ... ON CONFLICT.
+// INSERT ... ON CONFLICT, and the table option on_conflict.
 #pragma once
 
 #include <span>
@@ -7,8 +7,8 @@
 
 namespace weir::sql {
 
-// `prepared` is the statement without the clause. `assigned` are the columns of DO UPDATE SET.
-Result<void> apply_conflict_clause(const StatementContext& context, const InsertStatement& statement,
-                                   std::span<const size_t> assigned, Prepared& prepared);
+// Sets InsertRows::on_conflict of `prepared`, if the statement is conditional. `assigned` are the columns of DO UPDATE SET.
+Result<void> bind_conflict_action(const StatementContext& context, const InsertStatement& statement,
+                                  std::span<const size_t> assigned, Prepared& prepared);
 
 }  // namespace weir::sql

@@ -4,6 +4,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
+#include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/volatile.h"
 #include "weir/sql/binder/expression/assignment.h"
 #include "weir/sql/binder/statement/bind_conflict.h"
@@ -158,15 +160,35 @@ Result<void> bind_returning(const SourceText& text, const std::vector<SelectItem
 }
 
 Result<Prepared> with_conflicts(const StatementContext& context, const InsertStatement& statement, Prepared insert) {
-  if (!statement.on_conflict) return insert;
   const Object& table = *std::get<InsertRows>(insert.what).table;
   std::vector<size_t> assigned;
-  if (const std::vector<Identifier>& columns = statement.on_conflict->columns; !columns.empty()) {
-    WEIR_TRY(assigned,
-             targets_of(context, {statement.table, columns, {}, {}}, *table.plan->schema, table.table->required.size()));
+  if (statement.on_conflict && !statement.on_conflict->columns.empty()) {
+    WEIR_TRY(assigned, targets_of(context, {statement.table, statement.on_conflict->columns, {}, {}}, *table.plan->schema,
+                                  table.table->required.size()));
   }
-  WEIR_CHECK(apply_conflict_clause(context, statement, assigned, insert));
+  WEIR_CHECK(bind_conflict_action(context, statement, assigned, insert));
   return insert;
+}
+
+// A row of VALUES whose parameters have no values yet. `columns` are the defaults.
+Result<std::vector<ExpressionPtr>> bind_generic_row(const SourceText& text, const std::vector<ExprPtr>& row,
+                                                    const columnar::Schema& schema, std::span<const size_t> targets,
+                                                    std::vector<ExpressionPtr> columns) {
+  const Scope no_columns = Scope::empty();
+  for (size_t i = 0; i < row.size(); ++i) {
+    if (row[i] == nullptr) continue;
+    WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "VALUES").value(*row[i]));
+    WEIR_TRY(columns[targets[i]], cast_for_assignment(text, row[i]->at, std::move(value), schema.fields[targets[i]]));
+  }
+  return columns;
+}
+
+// In SET column = $1, the query alone would make the parameter a text. A generic plan uses each parameter once.
+void infer_assigned_parameter(const SourceText& text, const Expr& value, const columnar::Type& type) {
+  if (value.kind != Expr::Kind::kParameter || !columnar::GenericPlanning::is_active() || text.parameters() == nullptr) return;
+  std::vector<columnar::Type>& types = *text.parameters();
+  const size_t number = parse_integer<size_t>(value.words[0].text).value_or(0);
+  if (number >= 1 && number <= types.size() && types[number - 1].kind == TypeKind::kUnknown) types[number - 1] = type;
 }
 
 }  // namespace
@@ -196,7 +218,7 @@ Result<ExpressionPtr> default_expression(const std::string& default_text, const 
   const Scope no_columns = Scope::empty();
   WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "DEFAULT").value(expr));
   WEIR_TRY(value, cast_for_assignment(text, expr.at, std::move(value), column));
-  if (columnar::is_volatile(*value)) return value;
+  if (columnar::is_volatile(*value) || columnar::GenericPlanning::parameter_count()) return value;
   Result<columnar::Value> known = columnar::constant(*value);
   if (!known) return text.error_at(expr.at, known.error());
   return columnar::make_literal(std::move(*known));
@@ -234,7 +256,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
       WEIR_TRY(insert.columns[target],
                columnar::make_cast(column_of(input, input.fields.size() - 1), schema.fields[target].type));
     }
-    return Prepared{"COPY", std::move(insert)};
+    return with_conflicts(context, statement, {"COPY", std::move(insert)});
   }
 
   if (statement.query) {
@@ -256,6 +278,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
     const auto first = std::ranges::find_if(row, [](const ExprPtr& expr) { return expr != nullptr; });
     const Span row_at = first == row.end() ? statement.table.at : (*first)->at;
     WEIR_CHECK(check_count(context, row_at, row.size(), targets.size(), statement.columns.empty()));
+    if (columnar::GenericPlanning::parameter_count()) {
+      WEIR_TRY(insert.generic_rows.emplace_back(), bind_generic_row(text, row, schema, targets, defaults));
+      continue;
+    }
     std::vector<columnar::Value> values(declared);
     for (size_t i = 0; i < declared; ++i) {
       WEIR_TRY(values[i], value_of_default(defaults[i]));
@@ -303,6 +329,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
     WEIR_TRY(set, targets_of(context, {statement.table, statement.columns, {}, {}}, schema, declared));
   }
   for (size_t i = 0; i < set.size(); ++i) {
+    infer_assigned_parameter(text, *statement.query.query.items[i].value, schema.fields[set[i]].type);
     if (std::ranges::find(table->key, set[i]) == table->key.end()) continue;
     return text.error_at(statement.columns[i].at, SqlState::kFeatureNotSupported,
                          fmt::format("cannot update primary key column \"{}\"", schema.fields[set[i]].name),

@@ -8,6 +8,7 @@
 #include "weir/sql/binder/options/error_options.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/options/source_format.h"
 #include "weir/sql/binder/options/topic_options.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -139,6 +140,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   table.partitions = where.partitions;
 
   auto constraints = std::make_shared<TableConstraints>();
+  constraints->partitions = std::max(where.partitions, 0);
+  WEIR_TRY(const bool has_key_options, bind_key_options(text, statement, *constraints));
   for (size_t i = 0; i < source.declared; ++i) {
     const ColumnDeclaration& column = statement.columns[i];
     constraints->required.push_back(column.is_not_null || std::ranges::find(source.key, i) != source.key.end());
@@ -173,7 +176,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   WEIR_TRY(object->resolution, find_declared_fields(context, statement.name.at, source));
   name_table_columns(columns, *object);
   table.object = std::move(object);
-  return Prepared{"CREATE TABLE", std::move(table)};
+  return Prepared{.tag = "CREATE TABLE", .what = std::move(table), .has_new_syntax = has_key_options};
 }
 
 }  // namespace weir::sql

@@ -1,4 +1,4 @@
-#include "weir/engine/query/map_steps.h"
+#include "weir/engine/map_steps.h"
 
 #include <algorithm>
 
