@@ -13,7 +13,8 @@ weir_optimize(protocol -Oz -O2
 weir_optimize(client -Oz -O2 cluster[a-z_]* consumer[a-z_]* fetch[a-z_]* partition[a-z_]* produce[a-z_]* reaction[a-z_]* replay[a-z_]*)
 weir_optimize(server -Oz -O2 [a-z_]+ quota/.* handlers/00_produce handlers/01_fetch)
 weir_optimize(node -O0 -Oz auth/.* http/.* sql/.* loopback_transport)
-weir_optimize(engine -Oz -O2 query/map_steps query/query_rows query/served_views query/view_reading)
+weir_optimize(engine -Oz -O2 map_steps query/query_rows query/served_views query/view_reading
+  query/query_service_writes table/conditional_producer table/key_locks table/keyed_write table/table_records table/table_writer[a-z_]*)
 weir_optimize(pgwire -Oz -O2 connection extended messages plan_cache results session types copy/copy_splitter copy/copy_reader)
 weir_optimize(cli -O0 -O2 consume[a-z_]* format[a-z_]* input_[a-z_]* line_[a-z_]* produce[a-z_]* record_[a-z_]* dump/.*)
 weir_optimize(connect -Oz -O2
@@ -24,6 +25,7 @@ weir_optimize(lake -Oz -O2
   parquet/parquet_column parquet/parquet_chunk_reader parquet/parquet_encodings parquet/parquet_schema
   iceberg/data_files iceberg/position_deletes)
 weir_optimize(postgres -Oz -O2 connection replication)
+weir_optimize(endpoints -Oz -O2 arguments handler runner)
 weir_optimize(admin -Oz)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)

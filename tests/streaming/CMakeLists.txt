@@ -29,6 +29,8 @@ weir_add_test(long_streaming_alert_start full streaming ENVIRONMENT WEIR_LONG=1
 weir_add_python_tests(long_streaming full streaming ENVIRONMENT WEIR_LONG=1 ONLY alert_mail)
 weir_add_test(long_streaming_http_limits full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_http_limits.py)
+weir_add_test(long_streaming_endpoint_streams full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1
+  PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_endpoint_streams.py)
 weir_add_test(long_streaming_patterns full streaming ENVIRONMENT WEIR_LONG=1 WEIR_SHARED_SQL=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_patterns.py)
 set_tests_properties(streaming_sensors_demo PROPERTIES RESOURCE_LOCK demo_ports)

@@ -4,12 +4,15 @@ from .downloads import environment_with, require
 
 STREAMING = {
     "psycopg": ("3.3.10", "psycopg", "psycopg-binary"),
+    "pyjwt": ("2.16.0", "pyjwt[crypto]"),
     "tpch": ("1.5.5", "duckdb", "duckdb-extension-tpch"),
+    "webhooks": ("1.4.2", "standardwebhooks", "stripe==17.2.0", "slack-sdk==3.53.0", "openapi-spec-validator==0.9.0"),
 }
 PSYCOPG = ("psycopg==3.3.10", "psycopg-binary==3.3.10")
 DATA = {
     "adbc-driver-postgresql": ("1.13.0", "adbc-driver-postgresql"),
     "botocore": ("1.45.8", "botocore"),
+    "cloudevents": ("2.2.0", "cloudevents"),
     "confluent-kafka": ("2.16.1", "confluent-kafka[avro,json,protobuf]"),
     "connectorx": ("0.4.6", "connectorx"),
     "dbt-postgres": ("1.10.0", "dbt-postgres", "dbt-core==1.10.23"),

@@ -20,6 +20,7 @@ struct Bearer {
   std::string user;
   TimestampMs expires_at;  // expiry of the token
   std::vector<std::string> groups = {};
+  std::string claims = {};  // JSON; only for BearerRules::is_for_endpoints
 
   Principal principal() const { return {.name = user, .groups = groups}; }
 };
@@ -40,6 +41,8 @@ struct BearerRules {
   Secret proxy_url = {};              // weir.outbound.proxy.url
   std::string proxy_exclusions = {};  // weir.outbound.proxy.exclude
   std::string groups_claim = {};      // weir.oauthbearer.groups.claim; empty: none
+  // Unlike Kafka's rules, these need no issue time, and allow no clock skew after the expiration.
+  bool is_for_endpoints = false;
 };
 
 // Validates the bearer tokens of a listener.

@@ -95,7 +95,8 @@ int sql_child_main(int64_t started_ns) {
                                       .shards = {&process.shard(0), &process.shard(1), &process.environment(1)},
                                       .link = link.get(),
                                       .engine_link = engine_link.get(),
-                                      .process = &around};
+                                      .process = &around,
+                                      .endpoints = configuration->options.endpoints};
   return process.run(&run_sql_process, &options, sql_heap_limit(options.engine.budget_bytes, input->config.memory_bytes));
 }
 

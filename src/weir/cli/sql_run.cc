@@ -140,6 +140,8 @@ int run_file(RunArgs args) {
                                      .process = &around,
                                      .host_name = configuration->input.host_name};
   options.http.limits.fit_descriptors(static_cast<int64_t>(command::raise_descriptor_limit() / 2));
+  options.endpoints = configuration->options.endpoints;
+  if (const auto& tls = configuration->options.doors.tls) options.endpoint_tls = tls->settings;
   options.engine.group = args.group.value_or("");
   options.engine.member = args.member.value_or("");
   options.engine.dir = state_dir;

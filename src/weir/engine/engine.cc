@@ -14,6 +14,7 @@
 #include "weir/engine/ddl/ddl_executor.h"
 #include "weir/engine/ddl/table_rebuild.h"
 #include "weir/engine/ddl/table_rewrite.h"
+#include "weir/engine/endpoint/endpoint_service.h"
 #include "weir/engine/failover/directory_export.h"
 #include "weir/engine/failover/directory_import.h"
 #include "weir/engine/failover/shared_deployment.h"
@@ -56,7 +57,8 @@ bool was_target_altered(const PreparedQueries& queries, const sql::Catalog& cata
 }  // namespace
 
 struct Engine::State {
-  State(runtime::Environment& env, client::Cluster& cluster, EngineOptions options) : context{env, cluster, std::move(options)} {}
+  State(Engine& engine, runtime::Environment& env, client::Cluster& cluster, EngineOptions options)
+      : context{env, cluster, std::move(options)}, endpoints{engine, context, store, privileges, deployment, queries} {}
 
   // Returns the alerts that the caller may read, once their firings are here. If `alert` is not empty, only that one.
   Task<Result<Names>> load_alerts(std::string alert, const auth::Caller* caller);
@@ -80,6 +82,7 @@ struct Engine::State {
   ViewReads view_reads{context, store, privileges, deployment};
   ServedFirings firings{deployment};
   DashboardReader dashboards{context, store, privileges, deployment, queries};
+  EndpointService endpoints;
   AlertTester alert_tester{context, store, privileges, deployment};
   DdlExecutor ddl{context, store, privileges, directory_import};
 };
@@ -111,7 +114,7 @@ Task<Result<std::vector<StatementResult>>> Engine::State::execute_ddl(std::strin
 }
 
 Engine::Engine(runtime::Environment& env, client::Cluster& cluster, EngineOptions options)
-    : state_(std::make_unique<State>(env, cluster, std::move(options))) {}
+    : state_(std::make_unique<State>(*this, env, cluster, std::move(options))) {}
 
 Engine::~Engine() = default;
 
@@ -146,6 +149,12 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
 }
 
 Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, ExecuteOptions options, auth::Caller caller) {
+  if (options.request != nullptr && options.request->planned_write != nullptr) {
+    WEIR_CO_TRY(std::optional<StatementResult> written, co_await state_->queries.execute_planned_write(sql, options.request));
+    std::vector<StatementResult> results;
+    if (written) results.push_back(std::move(*written));
+    if (!results.empty()) co_return results;
+  }
   WEIR_CO_TRY(const PreparedQueries queries, co_await state_->queries.prepare_queries(sql, &caller, std::move(options.request)));
   if (queries.request->stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (queries.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &queries));
@@ -200,13 +209,16 @@ Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector
 }
 
 Task<GenericPlanPtr> Engine::plan(std::string sql, size_t parameters, RequestPtr request) {
+  if (request->is_write) return state_->queries.plan_write(std::move(sql), parameters, std::move(request));
   return make_generic_plan(&state_->context.query_pool, &state_->store, &state_->privileges, &state_->queries, std::move(sql),
-                           parameters, std::move(request));
+                           std::vector<columnar::Type>(parameters), std::move(request));
 }
 
 bool Engine::is_current(const GenericPlan& plan) const {
   return state_->privileges.version(plan.request->caller) == plan.version;
 }
+
+EndpointAccess& Engine::endpoints() { return state_->endpoints; }
 
 JobSummaries Engine::jobs() const { return state_->deployment->job_summaries(); }
 

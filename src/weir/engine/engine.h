@@ -42,9 +42,10 @@ using runtime::Task;
 
 struct DashboardQuery;  // dashboard_query.h
 struct DashboardRows;
-struct GenericPlan;   // generic_plan.h
-struct JobSummaries;  // job_summary.h
-struct ObjectStatus;  // object_status.h
+class EndpointAccess;  // endpoint_access.h
+struct GenericPlan;    // generic_plan.h
+struct JobSummaries;   // job_summary.h
+struct ObjectStatus;   // object_status.h
 
 class Engine {
  public:
@@ -76,10 +77,12 @@ class Engine {
   // which may be unknown.
   Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                               auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
-  // Plans a lookup for all values of its parameters, on behalf of the caller in `request`. Null if `sql` has no such plan.
+  // Plans a lookup or a write for all values of its parameters, on behalf of the caller in `request`. Null without such a plan.
   Task<std::shared_ptr<const GenericPlan>> plan(std::string sql, size_t parameters, std::shared_ptr<Request> request);
   // Whether the objects and the caller's permissions are still those that `plan` was made with. Any shard may call it.
   bool is_current(const GenericPlan& plan) const;
+  // Any shard may call it.
+  EndpointAccess& endpoints();
   std::vector<ObjectStatus> objects() const;
   JobSummaries jobs() const;  // without replica counts
   streams::MemoryUsage memory_usage() const;

@@ -17,7 +17,9 @@ class EventBody final : public BodySource {
 
   Task<std::string> next(runtime::StopToken gone) override {
     if (!std::exchange(is_begun_, true)) co_return "retry: 1000\n\n";
-    const Deadline soon = Deadline::at(executor_.now() + kHeartbeat);
+    // The heartbeats of one second share a turn of the event loop.
+    const MonoTime due = executor_.now() + kHeartbeat;
+    const Deadline soon = Deadline::at(MonoTime{due.ns - due.ns % Duration(1s).count()} + 1s);
     const Result<Event> event = co_await feed_->next(soon, gone);
     if (event) co_return text_of(*event);
     co_return event.error().code() == ErrorCode::kDeadlineExceeded ? ":\n\n" : "";

@@ -34,8 +34,9 @@ std::string joined(std::span<const std::string_view> words) {
   return text;
 }
 
+// A route that lists "*/*" must check the type itself, by the rules in RouteOptions.
 bool takes_type(const RouteOptions& options, std::string_view type) {
-  return std::ranges::find(options.content_types, type) != options.content_types.end();
+  return std::ranges::any_of(options.content_types, [&](std::string_view listed) { return listed == type || listed == "*/*"; });
 }
 
 bool changes_nothing(const Request& request) { return request.method == "GET" || request.method == "HEAD"; }

@@ -13,6 +13,7 @@
 #include "weir/http/admission.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
+#include "weir/intake/cloud_events.h"
 #include "weir/intake/delivery_tracker.h"
 #include "weir/intake/record_array.h"
 #include "weir/intake/record_splitter.h"
@@ -28,16 +29,8 @@ namespace {
 
 constexpr std::string_view kGeoJson = "application/geo+json";
 constexpr std::string_view kLines[] = {"application/x-ndjson", "application/ndjson", "application/jsonl"};
-// curl -d labels every body as a form, and a real form is not valid JSON. The CSRF guard rejects cross-site requests.
-constexpr std::string_view kTypes[] = {"application/json",
-                                       kGeoJson,
-                                       "application/x-ndjson",
-                                       "application/ndjson",
-                                       "application/jsonl",
-                                       "text/csv",
-                                       "text/tab-separated-values",
-                                       "application/x-www-form-urlencoded",
-                                       ""};
+constexpr std::string_view kCsvTypes[] = {"text/csv", "text/tab-separated-values"};
+constexpr std::string_view kAnyType[] = {"*/*"};  // produce() checks the type
 constexpr Duration kDeliveryTimeout = 30s;
 constexpr Duration kSendTimeout = 30s;       // for the topic's leaders, or for buffer space
 constexpr size_t kCsvStepBytes = 128 << 10;  // of the JSON that is converted at once
@@ -60,11 +53,21 @@ bool is_in_lines(const http::Request& request) {
   return type != nullptr && std::ranges::find(kLines, http::media_type(*type)) != std::end(kLines);
 }
 
+// A cross-site page must not be able to store a record without a CORS preflight, which the node never grants. It can send a form,
+// as curl -d does, but a real form is not valid JSON. The header of a binary event needs a preflight, so its data can be
+// anything.
+bool is_supported_type(std::string_view type, EventMode event_mode) {
+  return event_mode != EventMode::kNone || type.empty() || type == "application/json" ||
+         type == "application/x-www-form-urlencoded" || std::ranges::find(kLines, type) != std::end(kLines) ||
+         std::ranges::find(kCsvTypes, type) != std::end(kCsvTypes) ||
+         (type.ends_with("+json") && std::ranges::count(type, '/') == 1 && type.find_first_of(", \t") == std::string_view::npos);
+}
+
 // The options that the content type implies. Returns nullopt if the body is not CSV.
 Result<std::optional<codec::CsvOptions>> csv_options_of(const http::Request& request) {
   const std::string* const field = request.field("Content-Type");
   const std::string type = field == nullptr ? "" : ascii_lower(*field);
-  if (!http::media_type(type).starts_with("text/")) return std::nullopt;
+  if (std::ranges::find(kCsvTypes, http::media_type(type)) == std::end(kCsvTypes)) return std::nullopt;
   codec::CsvOptions options;
   options.is_in_url = true;
   if (http::media_type(type) != "text/csv") options.delimiter = '\t';
@@ -107,6 +110,20 @@ Result<RecordRules> rules_of(const http::Request& request, std::optional<codec::
   return rules;
 }
 
+Result<RecordRules> event_rules_of(const http::Request& request, EventMode mode) {
+  RecordRules rules;
+  rules.event_mode = mode;
+  for (const auto& [name, value] : request.parameters) {
+    if (name != "key") {
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("invalid parameter \"{}={}\"; CloudEvents support only key=FIELD", name, value));
+    }
+    rules.key_field = value;
+  }
+  WEIR_TRY(rules.headers, event_headers_of(request, mode));
+  return rules;
+}
+
 // The next records of a body. Parsing them needs no state of the node, so it can run on any thread.
 struct ParsedStep {
   std::vector<ParsedRecord> records;  // they point into the splitter or into `rows`
@@ -118,7 +135,7 @@ struct ParsedStep {
     has_more = json && json->has_value();
     if (!json) has_more = fail(json.error());
     if (!has_more.value_or(false)) return false;
-    Result<ParsedRecord> record = read_record(**json, rules);
+    Result<ParsedRecord> record = rules.event_mode == EventMode::kNone ? read_record(**json, rules) : read_event(**json, rules);
     if (!record) {
       has_more = fail(record.error());
       return false;
@@ -130,6 +147,11 @@ struct ParsedStep {
   void parse(RecordSplitter& splitter, const RecordRules& rules) {
     records.clear();
     for (bool has_room = true; has_room;) has_room = add(splitter.next(), rules);
+  }
+
+  void parse_event(std::string_view body, const RecordRules& rules) {
+    add(std::optional(body), rules);
+    if (has_more) has_more = false;
   }
 
   void parse(codec::CsvConverter& csv, const RecordRules& rules) {
@@ -197,6 +219,9 @@ struct IngestRequest {
   ParsedStep step = {};
   size_t buffered_bytes = 0;  // received since the last record was sent
   bool has_sent = false;
+  std::string event = {};  // the body so far, if it is one event
+
+  bool is_one_event() const { return rules.event_mode == EventMode::kBinary || rules.event_mode == EventMode::kStructured; }
 
   client::Patience patience() const { return {Deadline::at(executor.now() + kSendTimeout), {}}; }
 
@@ -220,7 +245,23 @@ struct IngestRequest {
   }
 
   // Sends every record that `piece` completes, up to the first failure. An empty piece ends the body.
-  Task<void> add(std::string_view piece) { return csv != nullptr ? add_csv(piece) : add_json(piece); }
+  Task<void> add(std::string_view piece) {
+    if (is_one_event()) return add_event(piece);
+    return csv != nullptr ? add_csv(piece) : add_json(piece);
+  }
+
+  Task<void> add_event(std::string_view piece) {
+    if (event.size() + piece.size() > RecordSplitter::kRecordBytesMax) {
+      deliveries.reject_next(
+          Error(ErrorCode::kMessageTooLarge, fmt::format("the event is larger than {} bytes", RecordSplitter::kRecordBytesMax)));
+      co_return;
+    }
+    event.append(piece);
+    if (!piece.empty()) co_return;
+    const auto parse = [this] { step.parse_event(event, rules); };
+    co_await runtime::run_on_shard(shards, kJsonByteCost * event.size(), parse);
+    (void)co_await send_step(std::nullopt);
+  }
 
   Task<void> add_json(std::string_view piece) {
     if (array) {
@@ -256,7 +297,7 @@ struct IngestRequest {
   }
 
   // Returns whether another step follows. `line` is where this one has ended.
-  Task<bool> send_step(size_t line) {
+  Task<bool> send_step(std::optional<size_t> line) {
     std::vector<record::Header> headers;
     for (const ParsedRecord& record : step.records) {
       const client::OutRecord out = out_record_of(record, topic, headers);
@@ -284,7 +325,7 @@ Intake::Intake(client::Cluster& cluster, runtime::ShardPool* shards)
 
 void Intake::add_routes(http::Router& router) {
   router.add("POST", "/topics/{name}", *this, &Intake::produce,
-             {.content_types = kTypes, .body_bytes_max = kBodyBytesMax, .streams_body = true});
+             {.content_types = kAnyType, .body_bytes_max = kBodyBytesMax, .streams_body = true});
 }
 
 Task<void> Intake::close() {
@@ -299,10 +340,21 @@ void Intake::replace_producer(const ProducerPtr& failed) {
 }
 
 Task<http::Response> Intake::produce(http::Request request) {
-  Result<std::optional<codec::CsvOptions>> csv = csv_options_of(request);
+  const EventMode event_mode = event_mode_of(request);
+  const std::string* const type_field = request.field("Content-Type");
+  const std::string type = type_field == nullptr ? "" : http::media_type(*type_field);
+  if (!is_supported_type(type, event_mode)) {
+    co_return http::json_error(415,
+                               fmt::format("unsupported content type \"{}\"; use application/json, a type that ends in +json, "
+                                           "application/x-ndjson, text/csv or text/tab-separated-values",
+                                           type));
+  }
+  const bool has_events = event_mode != EventMode::kNone;
+  Result<std::optional<codec::CsvOptions>> csv = std::optional<codec::CsvOptions>();
+  if (!has_events) csv = csv_options_of(request);
   if (!csv) co_return http::json_error(csv.error());
   std::optional<RecordArray> array;
-  const Result<RecordRules> rules = rules_of(request, *csv, array);
+  const Result<RecordRules> rules = has_events ? event_rules_of(request, event_mode) : rules_of(request, *csv, array);
   if (!rules) co_return http::json_error(rules.error());
   const std::string topic = request.path_value("name");
   runtime::Executor& executor = cluster_.environment().executor;
@@ -336,7 +388,7 @@ Task<http::Response> Intake::produce(http::Request request) {
     co_await runtime::yield(executor);
   }
   if (*csv && is_empty) co_return http::json_error(400, "the request body is empty; send a header and rows");
-  if (!*csv && ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
+  if (!*csv && !ingest.is_one_event() && ingest.splitter.is_blank() && !ingest.deliveries.has_failed()) {
     co_return http::json_error(400, "the request body is empty; send a JSON value, an array of values, or one value per line");
   }
   if (!ingest.has_topic && !ingest.deliveries.has_failed()) co_await ingest.create_topic(0);
@@ -345,8 +397,11 @@ Task<http::Response> Intake::produce(http::Request request) {
   // A user without any write permission is denied a producer id, which is fatal for the producer. The permission may be granted
   // later.
   if (ingest.deliveries.failure() == ErrorCode::kClusterAuthorizationFailed) replace_producer(producer);
-  if (ingest.array) co_return ingest.deliveries.response(ingest.array->notes());
-  co_return ingest.deliveries.response(*csv ? ingest.csv->notes() : std::vector<std::string>());
+  std::vector<std::string> warnings;
+  if (ingest.array) warnings = ingest.array->notes();
+  if (*csv) warnings = ingest.csv->notes();
+  if (std::optional<std::string> warning = event_warning_of(request)) warnings.push_back(std::move(*warning));
+  co_return ingest.deliveries.response(warnings);
 }
 
 }  // namespace weir::intake

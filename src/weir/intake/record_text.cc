@@ -6,16 +6,9 @@
 
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
-#include "weir/intake/json_scan.h"
 
 namespace weir::intake {
 namespace {
-
-// A string is decoded, null becomes nullopt, and anything else is kept as JSON.
-std::optional<std::string> plain_text(std::string_view raw) {
-  if (raw == "null") return std::nullopt;
-  return raw.starts_with('"') ? text_of_string(raw) : std::string(raw);
-}
 
 Result<int64_t> parse_integer_member(std::string_view name, std::string_view raw, int64_t most) {
   if (const auto value = parse_integer<int64_t>(raw, {.min = 0, .max = most})) return *value;
@@ -85,6 +78,24 @@ Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawM
 
 }  // namespace
 
+std::optional<std::string> plain_text(std::string_view raw) {
+  if (raw == "null") return std::nullopt;
+  return raw.starts_with('"') ? text_of_string(raw) : std::string(raw);
+}
+
+const RawMember* find_member(const std::vector<RawMember>& members, std::string_view name) {
+  const auto found = std::ranges::find_if(members, [&](const RawMember& member) {
+    return member.name.substr(1, member.name.size() - 2) == name ||
+           (member.name.contains('\\') && text_of_string(member.name) == name);
+  });
+  return found == members.end() ? nullptr : &*found;
+}
+
+Result<std::optional<std::string>> read_key(const std::vector<RawMember>& members, std::string_view field) {
+  if (const RawMember* const member = find_member(members, field)) return plain_text(member->value);
+  return fail(ErrorCode::kInvalidArgument, fmt::format("key field {} is missing", codec::json_string(field)));
+}
+
 Result<ParsedRecord> read_record(std::string_view text, const RecordRules& rules) {
   constexpr size_t kUsualMembersMax = 16;
   const bool needs_members = rules.uses_envelopes || rules.key_field;
@@ -95,14 +106,7 @@ Result<ParsedRecord> read_record(std::string_view text, const RecordRules& rules
   ParsedRecord record;
   record.value = text;
   if (!rules.key_field) return record;
-  const auto field = std::ranges::find_if(members, [&](const RawMember& member) {
-    return member.name.substr(1, member.name.size() - 2) == *rules.key_field ||
-           (member.name.contains('\\') && text_of_string(member.name) == *rules.key_field);
-  });
-  if (field == members.end()) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("key field {} is missing", codec::json_string(*rules.key_field)));
-  }
-  record.key = plain_text(field->value);
+  WEIR_TRY(record.key, read_key(members, *rules.key_field));
   return record;
 }
 

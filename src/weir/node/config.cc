@@ -194,6 +194,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
     options.postgres_sessions_per_user_max = number_of(settings, "weir.postgres.max.connections.per.user");
     options.registry = std::move(doors.registry);
     options.mqtt = std::move(doors.mqtt);
+    options.endpoints = std::move(doors.endpoints);
     options.doors = std::move(doors.security);
     choose_cluster(settings, *listeners, chosen, problems);
     if (!options.join.empty()) std::ranges::move(listeners->missing, std::back_inserter(problems));

@@ -37,7 +37,7 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   parts_.push_back(make_snapshot_recorder(around_, broker));
   parts_.push_back(make_cluster_saver(around_, broker));
   parts_.push_back(make_mirror_service(around_, broker));
-  sql_ = &add<SqlService>(around_, broker, gatekeeper);
+  sql_ = &add<SqlService>(around_, broker, *entrance_);
   const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
   sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir,
                               around_.options.postgres_sessions_per_user_max);

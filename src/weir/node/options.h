@@ -71,6 +71,13 @@ struct HttpOptions {
   int64_t shared_descriptors = 0;  // with the cache of log files; 0: unknown
 };
 
+// The listener of CREATE ENDPOINT, which is in the SQL process.
+struct EndpointOptions {
+  HttpOptions listener;
+  std::vector<std::string> origins = {};
+  std::shared_ptr<const auth::BearerRules> token_rules = {};  // null if no issuer is configured
+};
+
 // Where views and alerts run: on a shard of their own, so that a heavy query does not hold up sessions.
 struct EngineShards {
   runtime::Shard* here = nullptr;               // the sessions'
@@ -132,6 +139,7 @@ struct NodeOptions {
   int64_t postgres_sessions_per_user_max = INT64_MAX;
   std::optional<HttpOptions> registry;             // serves only the schema registry; requires `http`
   std::optional<HttpOptions> mqtt;                 // where MQTT clients publish
+  std::optional<EndpointOptions> endpoints;        // only with sql_launcher
   engine::EngineOptions engine;                    // of views and alerts
   runtime::ChildLauncher* sql_launcher = nullptr;  // starts the SQL process; null: this node has no SQL. Outlives the node
   coordinator::PlantedBugs planted_groups;         // tests of the tests

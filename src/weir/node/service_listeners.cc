@@ -6,6 +6,7 @@
 
 #include "weir/node/auth/oidc_options.h"
 #include "weir/node/settings.h"
+#include "weir/oauth/provider.h"
 
 namespace weir::node {
 namespace {
@@ -24,6 +25,8 @@ constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3,
 constexpr Kind kRegistryListener{"weir.registry.listener", 0, 0, "the schema registry {} is reachable from other machines",
                                  "http"};
 constexpr Kind kMqttListener{"weir.mqtt.listener", 0, 0, "the MQTT listener {} is reachable from other machines", "mqtt"};
+// It has its own authentication, and is meant to be reached.
+constexpr Kind kEndpointListener{"weir.endpoints.listener", 0, 0, "", "http"};
 constexpr std::string_view kAuditRequired = "weir.audit.required";
 constexpr std::string_view kPublicUrl = "weir.http.public.url";
 constexpr std::string_view kTrustedProxies = "weir.http.trusted.proxies";
@@ -52,11 +55,13 @@ class ServiceListenerChooser {
     chosen_.postgres = choose(kPostgres);
     chosen_.registry = choose(kRegistryListener);
     chosen_.mqtt = choose(kMqttListener);
+    chosen_.endpoints = read_endpoints();
     if (chosen_.registry && text_of(settings_, kHttp.option).empty() && settings_.contains(kHttp.option))
       reject(kRegistryListener.option, text_of(settings_, kRegistryListener.option), "it requires weir.http.listener");
     const auto encrypts = [](const std::optional<HttpOptions>& listener) { return listener && listener->is_encrypted; };
     const auto reached = [](const std::optional<HttpOptions>& listener) { return listener && !is_loopback(listener->bind.host); };
     const bool wants_tls = encrypts(chosen_.http) || encrypts(chosen_.registry) || encrypts(chosen_.mqtt) ||
+                           (chosen_.endpoints && chosen_.endpoints->listener.is_encrypted) ||
                            (chosen_.security.asks && reached(chosen_.postgres));
     if (wants_tls) secure();
     return std::move(chosen_);
@@ -82,6 +87,43 @@ class ServiceListenerChooser {
             .uploads = number_of(settings_, "weir.http.max.uploads"),
             .upload_bytes = upload_memory_bytes(),
             .user_percent = number_of(settings_, "weir.http.max.user.percent")};
+  }
+
+  std::optional<EndpointOptions> read_endpoints() {
+    constexpr std::string_view kOrigins = "weir.endpoints.allowed.origins";
+    const std::optional<HttpOptions> listener = choose(kEndpointListener);
+    if (!listener) return std::nullopt;
+    EndpointOptions endpoints{.listener = *listener, .token_rules = read_endpoint_token_rules()};
+    endpoints.listener.proxy.trusted = proxy_.trusted;
+    endpoints.listener.limits = http_limits();
+    for (const std::string& origin : list_of(settings_, kOrigins)) {
+      const Result<http::PublicUrl> url = http::PublicUrl::parse(origin);
+      if (origin != "*" && (!url || !url->path.empty() || origin.contains('*')))
+        reject(kOrigins, origin, "expected an origin such as https://shop.example, or *");
+      endpoints.origins.push_back(url ? url->origin : origin);
+    }
+    return endpoints;
+  }
+
+  std::shared_ptr<const auth::BearerRules> read_endpoint_token_rules() {
+    constexpr std::string_view kIssuer = "weir.endpoints.token.issuer";
+    constexpr std::string_view kAudience = "weir.endpoints.token.audience";
+    constexpr std::string_view kKeys = "weir.endpoints.token.jwks.url";
+    auth::BearerRules rules{.keys_url = text_of(settings_, kKeys),
+                            .keys_refresh = std::chrono::minutes(5),
+                            .audiences = list_of(settings_, kAudience),
+                            .issuer = text_of(settings_, kIssuer),
+                            .proxy_url = auth::Secret(text_of(settings_, http::kProxyUrlOption)),
+                            .proxy_exclusions = text_of(settings_, http::kProxyExcludeOption),
+                            .is_for_endpoints = true};
+    if (rules.keys_url.empty() && rules.audiences.empty() && rules.issuer.empty()) return nullptr;
+    if (rules.keys_url.empty() || rules.audiences.empty() || rules.issuer.empty()) {
+      problems_.push_back(problem_at(where_set(settings_, kEndpointListener.option),
+                                     fmt::format("tokens require all of {}, {} and {}", kIssuer, kAudience, kKeys)));
+    } else if (!oauth::is_provider_url(rules.keys_url)) {
+      reject(kKeys, rules.keys_url, "expected an https, http or file URL");
+    }
+    return std::make_shared<const auth::BearerRules>(std::move(rules));
   }
 
   void read_proxy() {
@@ -155,7 +197,7 @@ class ServiceListenerChooser {
   }
 
   void warn(const Kind& kind, const HttpOptions& listener) {
-    if (is_loopback(listener.bind.host)) return;
+    if (is_loopback(listener.bind.host) || kind.warning.empty()) return;
     const std::string reached = fmt::format(fmt::runtime(kind.warning), listener.bind.text());
     if (!chosen_.security.asks) {
       chosen_.warnings.push_back(

@@ -1,4 +1,5 @@
-// Derives the HTTP, PostgreSQL, schema registry and MQTT listeners from the configuration: addresses, TLS and authentication.
+// Derives the HTTP, PostgreSQL, schema registry, MQTT and endpoint listeners from the configuration: addresses, TLS and
+// authentication.
 //
 // - They require authentication if any Kafka listener does.
 // - A listener that requires authentication and is reachable from other machines uses TLS. A scheme in its address, such as
@@ -14,6 +15,7 @@ struct ServiceListeners {
   std::optional<HttpOptions> postgres;
   std::optional<HttpOptions> registry;
   std::optional<HttpOptions> mqtt;
+  std::optional<EndpointOptions> endpoints;
   DoorSecurity security;
   std::vector<std::string> warnings;
 };

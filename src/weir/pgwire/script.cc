@@ -60,7 +60,7 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
   constexpr std::string_view kObjects[] = {"create",       "sources", "tables",     "sinks",      "views",
                                            "materialized", "alerts",  "indexes",    "statistics", "connectors",
                                            "dashboards",   "jobs",    "watermarks", "waiting",    "functions",
-                                           "warnings",     "schemas", "roles",      "grants"};
+                                           "warnings",     "schemas", "roles",      "grants",     "endpoints"};
   return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
 }
 

@@ -94,15 +94,15 @@ std::optional<TimestampMs> time_in(const JsonValue& claims, std::string_view nam
   return static_cast<TimestampMs>(std::clamp(seconds, 0.0, kLatest) * 1000);
 }
 
-Result<TimestampMs> check_times(const JsonValue& claims, Duration skew, TimestampMs now) {
-  const int64_t skew_ms = skew / 1ms;
+Result<TimestampMs> check_times(const JsonValue& claims, const auth::BearerRules& rules, TimestampMs now) {
+  const int64_t skew_ms = rules.clock_skew / 1ms;
   const std::optional<TimestampMs> end = time_in(claims, "exp");
   if (!end) return invalid_token("has no expiration time (exp)");
-  if (*end + skew_ms <= now) return invalid_token("has expired");
+  if (*end + (rules.is_for_endpoints ? 0 : skew_ms) <= now) return invalid_token("has expired");
   if (const auto begin = time_in(claims, "nbf"); begin && *begin - skew_ms > now) return invalid_token("is not valid yet (nbf)");
   const std::optional<TimestampMs> made = time_in(claims, "iat");
-  if (!made) return invalid_token("has no issue time (iat)");
-  if (*made > *end) return invalid_token("expires before its issue time");
+  if (!made && !rules.is_for_endpoints) return invalid_token("has no issue time (iat)");
+  if (made > end) return invalid_token("expires before its issue time");
   return *end > now ? *end : *end + skew_ms;
 }
 
@@ -162,7 +162,7 @@ Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<Signing
                                TimestampMs now) {
   WEIR_TRY(const TokenParts parts, parts_of_token(token));
   WEIR_CHECK(check_signature(parts, keys, rules.accepts_unsecured));
-  WEIR_TRY(const TimestampMs end, check_times(parts.claims, rules.clock_skew, now));
+  WEIR_TRY(const TimestampMs end, check_times(parts.claims, rules, now));
   if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer)
     return invalid_token("has an unexpected issuer (iss)");
   if (!rules.audiences.empty() && !names_one_of(parts.claims.field("aud"), rules.audiences))
@@ -172,7 +172,10 @@ Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<Signing
   const std::string_view user = text_in(parts.claims, rules.user_claim);
   if (user.empty() || user == "*") return invalid_token(fmt::format("has no valid user name ({})", rules.user_claim));
   WEIR_TRY(std::vector<std::string> groups, groups_in_claims(parts.claims, rules.groups_claim));
-  return auth::Bearer{.user = std::string(user), .expires_at = end, .groups = std::move(groups)};
+  return auth::Bearer{.user = std::string(user),
+                      .expires_at = end,
+                      .groups = std::move(groups),
+                      .claims = rules.is_for_endpoints ? codec::json_text_of(parts.claims) : ""};
 }
 
 }  // namespace weir::security

@@ -26,8 +26,8 @@ std::vector<ObjectPtr> readers_in(const PersistentMap<std::string, ObjectPtr>& r
 
 }  // namespace
 
-constexpr std::string_view kObjectKindNames[] = {"source",       "table", "view",      "materialized view", "alert", "sink",
-                                                 "system table", "index", "dashboard", "function",          "schema"};
+constexpr std::string_view kObjectKindNames[] = {"source",       "table", "view",      "materialized view", "alert",  "sink",
+                                                 "system table", "index", "dashboard", "function",          "schema", "endpoint"};
 
 std::string_view name_of(ObjectKind kind) { return kObjectKindNames[static_cast<size_t>(kind)]; }
 
@@ -37,7 +37,8 @@ std::optional<ObjectKind> parse_object_kind(std::string_view name) {
 }
 
 std::string kind_with_article(ObjectKind kind) {
-  return (kind == ObjectKind::kAlert || kind == ObjectKind::kIndex ? "an " : "a ") + std::string(name_of(kind));
+  const bool has_vowel = kind == ObjectKind::kAlert || kind == ObjectKind::kIndex || kind == ObjectKind::kEndpoint;
+  return (has_vowel ? "an " : "a ") + std::string(name_of(kind));
 }
 
 ObjectPtr with_denial(const ObjectPtr& object, std::shared_ptr<const Error> denial) {

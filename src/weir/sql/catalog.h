@@ -25,15 +25,19 @@ namespace weir::sql {
 
 // The constraints that INSERT applies, by column index.
 struct TableConstraints {
-  std::vector<bool> required;         // NOT NULL
-  std::vector<std::string> defaults;  // the DEFAULT expression as written; empty for NULL
-  bool has_row_id = false;            // the table's key is kRowIdColumn, which follows these columns
+  std::vector<bool> required;          // NOT NULL
+  std::vector<std::string> defaults;   // the DEFAULT expression as written; empty for NULL
+  bool has_row_id = false;             // the table's key is kRowIdColumn, which follows these columns
+  bool rejects_existing_keys = false;  // on_conflict = 'error'
+  size_t partition_by = 0;             // so many leading columns of the key select the partition; 0 for the record's key
+  int32_t partitions = 0;              // the option of that name; 0 without it
 };
 // The hidden key of a table with append_only = false and no PRIMARY KEY.
 inline constexpr std::string_view kRowIdColumn = "_row_id";
 
 struct Dashboard;      // dashboard.h
 struct DataflowTimes;  // optimizer/dataflow_times.h
+struct Endpoint;       // endpoint.h
 struct FunctionCalls;  // user_function.h
 struct UserFunction;   // user_function.h
 struct ReaderView;     // binder/statement/reader_view.h
@@ -53,7 +57,7 @@ struct Object {
   std::string text;                // the statement as written, without the semicolon
   std::vector<std::string> reads;  // the objects that it refers to
   // The plan that replaces its name in FROM: a kSource node, the plan of a view, or a kView node. Null for alerts, sinks,
-  // indexes, dashboards and functions.
+  // indexes, dashboards, endpoints and functions.
   streams::PlanPtr plan;
   size_t hidden = 0;                // system tables: the number of trailing columns that * omits
   std::vector<size_t> key;          // materialized views, and tables with a PRIMARY KEY; the columns of an index
@@ -80,6 +84,7 @@ struct Object {
   std::shared_ptr<const streams::ConnectorOptions> source_connector = {};
   std::string parent = {};  // of such a table: the name of the source
   std::shared_ptr<const Dashboard> dashboard = {};
+  std::shared_ptr<const Endpoint> endpoint = {};
   std::shared_ptr<const UserFunction> function = {};
   std::shared_ptr<const FunctionCalls> calls = {};  // of the functions among `reads`; null if there are none
   std::vector<ResultOrder> order = {};              // of a view: the order of the queries that have none of their own

@@ -80,6 +80,9 @@ struct PreparedPanel {
   std::optional<std::vector<size_t>> key = {};  // the columns that identify a row, if the planner knows them
 };
 
+// Sets the members of `query` that follow from its text and from the objects `open`, which it names.
+void note_query_inputs(const Catalog& catalog, std::vector<std::string> open, Dashboard::Query& query);
+
 // :time_from and :time_to
 std::vector<VariableBinding> time_range_variables(columnar::TimestampUs from_us, columnar::TimestampUs to_us);
 

@@ -142,7 +142,7 @@ constexpr Mistake kMistakes[] = {
     {"CREATE FUNCTION f(a int »DEFAULT 1) RETURNS int RETURN a", "parameter defaults are not supported",
      "create an overload with fewer parameters"},
     {"CREATE »MATERIALISED VIEW v AS SELECT user_id FROM events", "syntax error at or near \"MATERIALISED\"",
-     "expected SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT, DASHBOARD or FUNCTION; did you mean "
+     "expected SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT, DASHBOARD, ENDPOINT or FUNCTION; did you mean "
      "\"materialized\"?"},
     {"CREATE OR REPLACE TABLE t »AS SELECT * FROM carts", "CREATE OR REPLACE TABLE AS is not supported",
      "create the table with another name, then use ALTER TABLE ... RENAME TO"},
@@ -212,7 +212,8 @@ constexpr Mistake kMistakes[] = {
     {"DROP MATERIALIZED VIEW »cart", "materialized view \"cart\" does not exist", "did you mean \"carts\"?"},
     {"DROP TABLE »carts", "\"carts\" is not a table", "use DROP MATERIALIZED VIEW carts"},
     {"SHOW »TRIGGERS", "syntax error at or near \"TRIGGERS\"",
-     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, FUNCTIONS, CONNECTORS, JOBS, "
+     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, ENDPOINTS, FUNCTIONS, CONNECTORS, "
+     "JOBS, "
      "WATERMARKS, "
      "WAITING FIRINGS, STATISTICS or "
      "CREATE "

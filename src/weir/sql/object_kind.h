@@ -19,7 +19,8 @@ enum class ObjectKind : uint8_t {
   kIndex,
   kDashboard,
   kFunction,
-  kSchema  // schema_names.h
+  kSchema,  // schema_names.h
+  kEndpoint
 };
 std::string_view name_of(ObjectKind kind);       // "materialized view"
 std::string kind_with_article(ObjectKind kind);  // "an alert"

@@ -13,6 +13,7 @@
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/names/resolved_text.h"
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planning_cancel.h"
@@ -134,7 +135,10 @@ Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& c
   SourceText source(text, parameters, now, catalog.user());
   // The limits are constants, not the configured ones, because a stored object must be planned the same way at every start.
   const bool is_bounded = catalog.rules().limits_planning;
-  PlanningBudget budget(text.size());
+  if (catalog.session() != nullptr) source.set_arguments(catalog.session()->arguments);
+  size_t argument_bytes = 0;
+  for (const std::optional<std::string>& argument : source.arguments()) argument_bytes += argument ? argument->size() : 0;
+  PlanningBudget budget(text.size() + argument_bytes);
   if (is_bounded) source.set_budget(&budget);
   const columnar::ValueLimitScope values(is_bounded ? columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax}
                                                     : columnar::ValueLimit{});
@@ -147,7 +151,7 @@ Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& c
   while (true) {
     WEIR_TRY(std::optional<Statement> statement, parse_statement(in));
     if (!statement) break;
-    budget.begin_statement(statement->at.end - statement->at.begin);
+    budget.begin_statement(statement->at.end - statement->at.begin + argument_bytes);
     const columnar::FoldingScope folding(is_bounded ? std::optional(kFoldedBytesMax) : std::nullopt);
     const columnar::ZoneContext zone = zone_of_statement(*statement, after);
     const columnar::TimeZoneScope zone_scope(zone);

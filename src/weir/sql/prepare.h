@@ -22,6 +22,7 @@
 
 namespace weir::sql {
 
+struct ConflictAction;   // conflict_action.h
 struct TableAlteration;  // table_alteration.h
 
 struct CreateSource {  // also CREATE TABLE: a table is a writable source
@@ -88,6 +89,9 @@ struct CreateIndex {
   ObjectPtr object;
 };
 struct CreateDashboard {
+  ObjectPtr object;
+};
+struct CreateEndpoint {
   ObjectPtr object;
 };
 struct CreateFunction {
@@ -213,9 +217,8 @@ struct InsertRows {
   std::vector<size_t> copied = {};                    // columns of the table
   // kUpdate: the columns of SET. The last two columns of `query` are _partition and _offset.
   std::vector<size_t> assigned = {};
-  // INSERT ... ON CONFLICT is a kUpdate without `assigned`, in which a new row has NULL as the key of its record.
-  enum class OnConflict : uint8_t { kNone, kSkip, kUpdate };
-  OnConflict on_conflict = OnConflict::kNone;
+  std::shared_ptr<const ConflictAction> on_conflict = {};  // kInsert and kCopy; null if a row replaces the one with its key
+  std::vector<std::vector<columnar::ExpressionPtr>> generic_rows = {};  // instead of `rows` in a generic plan
   // RETURNING. The expressions read the declared columns and the row ID.
   std::vector<columnar::ExpressionPtr> returning = {};
   columnar::Schema returned_columns = {};
@@ -232,7 +235,7 @@ struct Prepared {
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowStatus, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
                RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, CreateFunction, ShowJobs, MoveJob,
-               RestoreCatalog, ChangeVersion, ChangeWarnings, CreateSchema, AccessChange>
+               RestoreCatalog, ChangeVersion, ChangeWarnings, CreateSchema, AccessChange, CreateEndpoint>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

@@ -11,6 +11,8 @@
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
 #include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/endpoint.h"
+#include "weir/sql/insert_rewrite.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/schema_names.h"
@@ -209,6 +211,9 @@ TableReferences references_to_table(std::string_view statement, const Statement&
     for (const VariableDeclaration& variable : dashboard->variables) find_in(variable.query);
     for (const PanelDeclaration& panel : dashboard->panels) find_in(panel.query);
   }
+  if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&what)) {
+    if (const SelectStatement* const select = query_of(*endpoint)) finder.rename_in(select->query);
+  }
   return {finder.references(), finder.has_star()};
 }
 
@@ -294,6 +299,15 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
     };
     for (const VariableDeclaration& variable : dashboard->variables) rename_in(variable.query);
     for (const PanelDeclaration& panel : dashboard->panels) rename_in(panel.query);
+  } else if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&what)) {
+    rename(endpoint->name);
+    if (const SelectStatement* const select = query_of(*endpoint)) query = &select->query;
+    if (const auto* const insert = std::get_if<InsertStatement>(&endpoint->body)) {
+      rename(insert->table);
+      // The old name may qualify columns.
+      if (insert->table.text == from && !insert->alias && (insert->on_conflict || !insert->returning.empty()))
+        edits.insert(insert->table.at.end, " AS " + print_name(insert->table.bare()));
+    }
   }
   if (query != nullptr) RelationRenamer(statement, from, target, edits).rename_in(*query);
   return edits.apply(statement);
@@ -356,13 +370,17 @@ std::string with_altered_table(std::string_view statement, std::string_view tabl
         edits.replace_name(column, name->second);
     }
   }
+  if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&(*parsed)->what)) {
+    const auto* const insert = std::get_if<InsertStatement>(&endpoint->body);
+    if (insert != nullptr && insert->table.text == table) follow_inserted_columns(*insert, change, edits);
+  }
   const TableReferences found = references_to_table(statement, **parsed, table);
   const auto may_see_them = [&](const Token& token) {
     const auto is_name = [&](const auto& one) { return one.first == token.text || one.second == token.text; };
     return token.is_word("natural") || std::ranges::count(change.added, token.text) > 0 ||
            std::ranges::count(change.dropped, token.text) > 0 || std::ranges::any_of(change.renamed, is_name);
   };
-  if (!found.has_star && std::ranges::none_of(tokens_of(statement), may_see_them)) return std::string(statement);
+  if (!found.has_star && std::ranges::none_of(tokens_of(statement), may_see_them)) return edits.apply(statement);
   for (const Relation* const relation : found.relations) {
     ColumnClauses clauses(*relation);
     clauses.follow(change);

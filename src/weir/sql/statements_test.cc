@@ -133,7 +133,8 @@ TEST(SqlStatements, byte_order_mark_and_crlf) {
   EXPECT_EQ(std::get<TextResult>((*prepared)[1].what).text, "a\nbig\ncarts\n");
   EXPECT_EQ(error("\r\n\r\nSHOW VEWS", catalog),
             "syntax error at or near \"VEWS\"\nline 3: SHOW VEWS\n             ^ expected SOURCES, TABLES, VIEWS, MATERIALIZED "
-            "VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, FUNCTIONS, CONNECTORS, JOBS, WATERMARKS, WAITING FIRINGS, STATISTICS or "
+            "VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, ENDPOINTS, FUNCTIONS, CONNECTORS, JOBS, WATERMARKS, WAITING FIRINGS, "
+            "STATISTICS or "
             "CREATE and "
             "a name; did you mean \"views\"?");
 }

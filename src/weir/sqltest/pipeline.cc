@@ -126,6 +126,8 @@ class PipelineBuilder {
       note("dashboard", dashboard->name.text, is_declared ? "it is only validated" : "it is omitted");
       if (!is_declared) return {};
     }
+    if (const auto* const endpoint = std::get_if<sql::CreateEndpointStatement>(&statement.what))
+      note("endpoint", endpoint->name.text, "it is only validated");
     for (const std::string& name : statement.topics) WEIR_CHECK(add_topic(name));
     if (const auto* const connector = std::get_if<sql::CreateConnectorStatement>(&statement.what))
       return add_connector(*connector);

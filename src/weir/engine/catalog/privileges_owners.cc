@@ -14,10 +14,11 @@ namespace {
 // A role has no ID and no address.
 Owner role_as_owner(const std::string& role) { return {role_principal(role).text(), "", auth::kExternalUserId}; }
 
-// Only jobs, connectors and late topics use their owners' permissions.
+// Only jobs, endpoints, connectors and late topics use their owners' permissions.
 bool runs_as_its_owner(const sql::Object& object) {
   return object.kind == sql::ObjectKind::kMaterializedView || object.kind == sql::ObjectKind::kSink ||
-         object.kind == sql::ObjectKind::kAlert || object.source_connector != nullptr || !object.late_topic.empty();
+         object.kind == sql::ObjectKind::kAlert || object.endpoint != nullptr || object.source_connector != nullptr ||
+         !object.late_topic.empty();
 }
 
 }  // namespace

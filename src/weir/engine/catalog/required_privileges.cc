@@ -8,6 +8,7 @@
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/registry/call.h"
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/endpoint.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/system_views.h"
@@ -45,7 +46,8 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   const std::string name(sql::without_parameter_types(privilege.name));
   if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(name)) return "";
   if (privilege.is_on_cluster)
-    return fmt::format("; to grant the permission, run: weir acl allow {} describe cluster", principal.name);
+    return fmt::format("; to grant the permission, run: weir acl allow {} {} cluster", principal.name,
+                       verb_of(privilege.permission));
   // A generated name differs in each attempt, and the name of a schema is the prefix of its objects.
   const std::string_view prefix = name.ends_with('.') ? std::string_view(name) : generated_topic_prefix(privilege.name);
   return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
@@ -103,6 +105,11 @@ class PrivilegeList {
 
   // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
   void add_dependencies(const sql::Object& object) {
+    if (object.endpoint != nullptr) {
+      for (const RequiredPrivilege& one : required_privileges({*object.endpoint->statement}, catalog_))
+        add(one.permission, one.name, one.via_object, one.is_on_cluster);
+      return;
+    }
     read(object.reads);
     add_stored_firings(object);
     add_source_topics(object);
@@ -185,6 +192,11 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     } else if (const sql::ObjectPtr made = sql::object_of(one)) {
       required.add(Permission::kCreate, made->name);
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
+      if (!one.is_skipped && made->endpoint != nullptr) {
+        required.add_dependencies(*made);
+        if (made->endpoint->access == sql::Endpoint::Access::kPublic) required.add(Permission::kAlter, made->name, {}, true);
+        continue;  // it need not read the table that it inserts into
+      }
       if (!one.is_skipped) required.add_source_topics(*made);
       if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
         required.add(Permission::kWrite, made->topic);
@@ -268,9 +280,9 @@ Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& pri
   const std::string principal = caller.principal.text();
   if (privilege.is_on_cluster) {
     return {ErrorCode::kTopicAuthorizationFailed,
-            fmt::format("permission denied for \"{}\": {} is not authorized to describe the cluster{}",
+            fmt::format("permission denied for \"{}\": {} is not authorized to {} the cluster{}",
                         privilege.via_object.empty() ? privilege.name : privilege.via_object, principal,
-                        remedy(caller.principal, privilege))};
+                        verb_of(privilege.permission), remedy(caller.principal, privilege))};
   }
   if (privilege.name == kEveryAlert && privilege.permission == Permission::kRead) {
     return {ErrorCode::kTopicAuthorizationFailed,

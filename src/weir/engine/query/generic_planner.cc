@@ -6,12 +6,13 @@
 namespace weir::engine {
 
 Task<GenericPlanPtr> make_generic_plan(QueryPool* pool, const ObjectStore* store, Privileges* privileges, QueryService* service,
-                                       std::string sql, size_t parameters, RequestPtr request) {
+                                       std::string sql, std::vector<columnar::Type> parameters, RequestPtr request,
+                                       std::optional<uint64_t> rows_max) {
   const auto plan = std::make_shared<GenericPlan>();
   const std::optional<uint64_t> version = privileges->version(request->caller);
   if (!version) co_return nullptr;
   plan->version = *version;
-  plan->parameters.resize(parameters);
+  plan->parameters = std::move(parameters);
   sql::Catalog catalog = co_await privileges->catalog_for(&request->caller);
   if (privileges->version(request->caller) != version) co_return nullptr;
   catalog.set_session({request, &request->session});
@@ -22,7 +23,9 @@ Task<GenericPlanPtr> make_generic_plan(QueryPool* pool, const ObjectStore* store
   };
   const Result<void> planned = co_await plan_on_pool(pool, {sql, &request->caller, request.get(), PlanningUse::kDraft}, prepare);
   if (!planned || !prepared || privileges->version(request->caller) != version) co_return nullptr;
-  plan->columns = select_columns(std::get<sql::SelectRows>(prepared->what));
+  auto& query = std::get<sql::SelectRows>(prepared->what);
+  if (rows_max) query.limit = std::min(query.limit.value_or(*rows_max), *rows_max);
+  plan->columns = select_columns(query);
   plan->request = std::make_shared<Request>();
   plan->request->caller = request->caller;
   const PreparedQueries queries{.statements = {std::move(*prepared)},

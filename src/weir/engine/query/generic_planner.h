@@ -8,8 +8,9 @@
 
 namespace weir::engine {
 
-// As Engine::plan().
+// As Engine::plan(). The types of the parameters may be unknown. The plan returns at most `rows_max` rows.
 Task<GenericPlanPtr> make_generic_plan(QueryPool* pool, const ObjectStore* store, Privileges* privileges, QueryService* service,
-                                       std::string sql, size_t parameters, RequestPtr request);
+                                       std::string sql, std::vector<columnar::Type> parameters, RequestPtr request,
+                                       std::optional<uint64_t> rows_max = {});
 
 }  // namespace weir::engine

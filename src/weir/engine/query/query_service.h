@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "weir/engine/access/access_statements.h"
+#include "weir/engine/generic_plan.h"
 #include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/query/backtest_runner.h"
 #include "weir/engine/query/cursor.h"
@@ -40,6 +41,11 @@ class QueryService final : private SelectRunner {
   // `cancel` ends the call with kCancelled, except while it writes rows. Also propagates errors from QueryControl.
   Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
 
+  // As Engine::plan(), for a write.
+  Task<GenericPlanPtr> plan_write(std::string sql, size_t parameters, RequestPtr request);
+  // Executes Request::planned_write. Returns nullopt if nothing was written, and `sql` must be executed instead.
+  Task<Result<std::optional<StatementResult>>> execute_planned_write(std::string_view sql, RequestPtr request);
+
   // These functions are described in engine.h.
   Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
                                               RequestPtr request);
@@ -60,7 +66,9 @@ class QueryService final : private SelectRunner {
 
   Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
                                      Consumer consume, bool is_fast) override;
+  Task<Result<void>> wait_for_session_writes(std::string table, const Request* request, QueryControl* control) override;
   TableWriter& writer() { return writer_; }
+  TableCaches& caches() { return caches_; }
 
   // Ends all queries.
   Task<void> close();

@@ -154,6 +154,7 @@ Task<Result<void>> Encryption::enable_service_tls() {
   is_presented_to_clients_ |= shown.settings.certificate.empty();
   WEIR_CO_TRY(const ListenerState* const state, co_await add_listener_state("HTTP", shown, !shown.settings.certificate.empty()));
   service_network_ = state->network.get();
+  service_settings_ = state->reloader->settings();
   co_return Result<void>();
 }
 

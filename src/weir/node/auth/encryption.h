@@ -32,6 +32,8 @@ class Encryption final : public Component {
 
   // The TLS network of the HTTP and PostgreSQL listeners, or null if neither uses TLS. Valid after open().
   tls::Network* service_network() const { return service_network_; }
+  // The settings with which that network was opened.
+  const std::optional<tls::Settings>& service_settings() const { return service_settings_; }
   ListenerCertificates& certificates() { return certificates_; }
 
  private:
@@ -66,6 +68,7 @@ class Encryption final : public Component {
   ListenerCertificates certificates_;
   std::vector<std::unique_ptr<ListenerState>> listener_states_;
   tls::Network* service_network_ = nullptr;
+  std::optional<tls::Settings> service_settings_;
   std::unique_ptr<tls::CertificateAuthority> ca_;  // set if a listener has no configured certificate
   std::unique_ptr<auth::Invitations> invitations_;
   bool is_presented_to_clients_ = false;  // clients see a certificate issued by ca_

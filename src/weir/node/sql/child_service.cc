@@ -5,6 +5,7 @@
 #include "weir/base/activity.h"
 #include "weir/console/json.h"
 #include "weir/console/local_sql_routes.h"
+#include "weir/node/sql/endpoint_listener.h"
 #include "weir/node/sql/frames.h"
 
 namespace weir::node {
@@ -138,7 +139,11 @@ Task<Result<ListJobs::Response>> ChildService::handle(ListJobs call) {
   co_return co_await engine.jobs();
 }
 
-Task<Result<GetMetrics::Response>> ChildService::handle(GetMetrics /*call*/) { co_return co_await read_engine_metrics(&host_); }
+Task<Result<GetMetrics::Response>> ChildService::handle(GetMetrics /*call*/) {
+  EngineMetrics metrics = co_await read_engine_metrics(&host_);
+  metrics.endpoints = endpoints_.metrics();
+  co_return metrics;
+}
 
 Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {
   CallerEngine engine = engine_for(std::move(call.caller));

@@ -11,17 +11,21 @@
 
 namespace weir::node {
 
+class EndpointListener;
+
 class ChildService {
  public:
   // A larger HTTP body is streamed, so that the broker never buffers all of it.
   static constexpr size_t kWholeBodyBytesMax = 1 << 20;
 
   // All arguments outlive the service. `engine_started` is set when engine startup has succeeded or failed.
-  ChildService(runtime::Environment& environment, EngineHost& host, StatementGuard& guard, runtime::Event& engine_started)
+  ChildService(runtime::Environment& environment, EngineHost& host, StatementGuard& guard, runtime::Event& engine_started,
+               const EndpointListener& endpoints)
       : environment_(environment),
         host_(host),
         guard_(guard),
         engine_started_(engine_started),
+        endpoints_(endpoints),
         sessions_(environment, host, &guard) {}
 
   // Serves requests until the stream ends or `stop` is requested, and returns when the last one has finished.
@@ -56,6 +60,7 @@ class ChildService {
   EngineHost& host_;
   StatementGuard& guard_;
   runtime::Event& engine_started_;
+  const EndpointListener& endpoints_;
   LocalSessions sessions_;
 };
 

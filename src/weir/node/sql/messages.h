@@ -37,7 +37,8 @@ struct ChildStart {
   std::optional<tls::Settings> tls;  // TLS settings for connections to other brokers
   std::map<std::string, std::string> crashed;  // objects to pause, with the reason
   std::vector<RejectedStatement> rejected;
-  std::string directory_id = {};  // see EngineOptions
+  std::string directory_id = {};                  // see EngineOptions
+  std::optional<tls::Settings> service_tls = {};  // of the HTTP listener, for that of endpoints
 };
 
 struct Heartbeat {

@@ -2,6 +2,7 @@
 
 #include "weir/node/sql/broker_client.h"
 #include "weir/node/sql/child_service.h"
+#include "weir/node/sql/endpoint_listener.h"
 #include "weir/node/sql/sql_instance.h"
 #include "weir/node/sql/state_disk.h"
 #include "weir/node/sql/statement_guard.h"
@@ -13,6 +14,7 @@ namespace {
 constexpr Duration kStateLockWaitMax = 20s;
 // Recovery of a large state may have long steps. Until it ends, and at most this long, heartbeats skip the engine's shard.
 constexpr Duration kUnwatchedRecoveryMax = 10min;
+constexpr Duration kEndpointRetryInterval = 1s;
 
 runtime::Environment with_disk(const runtime::Environment& base, runtime::Disk& disk) {
   return {base.executor, base.clock, base.random, base.network, disk, base.offload, base.log};
@@ -30,13 +32,15 @@ class SqlChild {
         engine_environment_(with_disk(*options.shards.environment, state_disk_)),
         broker_(engine_environment_, *options.engine_link, start.broker),
         host_(*options.shards.here, *options.shards.there, engine_environment_, kStateLockWaitMax),
-        service_(environment, host_, guard_, engine_started_),
+        endpoints_(environment, options.shards, host_, &guard_, options.process),
+        service_(environment, host_, guard_, engine_started_, endpoints_),
         streams_(environment.executor),
         tasks_(environment.executor) {}
 
   Task<void> run(runtime::Stream* control) {
     tasks_.spawn(&SqlChild::start_engine, this);
     tasks_.spawn(&SqlChild::accept_streams, this);
+    streams_.spawn(&SqlChild::serve_endpoints, this);
     (void)co_await serve_heartbeats(control);
     stopping_.request_stop();
     (void)co_await streams_.join();
@@ -62,6 +66,20 @@ class SqlChild {
       self->environment_.log.error("cannot start the SQL engine; views and alerts are unavailable: {}",
                                    started.error().describe());
     self->engine_started_.set();
+  }
+
+  static Task<void> serve_endpoints(SqlChild* self) {
+    const std::optional<EndpointOptions>& options = self->options_.endpoints;
+    if (!options) co_return;
+    runtime::Executor& executor = self->environment_.executor;
+    const runtime::StopToken stop = self->stopping_.token();
+    for (bool has_failed = false; !stop.stop_requested(); has_failed = true) {
+      const Result<void> opened = co_await self->endpoints_.open(*options, self->start_.service_tls);
+      if (!opened && !has_failed)
+        self->environment_.log.error("cannot open weir.endpoints.listener; will retry: {}", opened.error().describe());
+      (void)co_await runtime::sleep_until(executor, opened ? kFarFuture : executor.now() + kEndpointRetryInterval, stop);
+    }
+    co_await self->endpoints_.stop();
   }
 
   static Task<void> accept_streams(SqlChild* self) {
@@ -95,6 +113,7 @@ class SqlChild {
   BrokerClient broker_;
   EngineHost host_;
   runtime::Event engine_started_;
+  EndpointListener endpoints_;
   ChildService service_;
   runtime::StopSource stopping_;
   runtime::TaskGroup streams_;

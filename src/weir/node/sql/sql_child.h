@@ -19,6 +19,7 @@ struct SqlChildOptions {
   runtime::ProcessLink* link = nullptr;         // the link used by the first shard
   runtime::ProcessLink* engine_link = nullptr;  // the link used by the engine shard
   const Process* process = nullptr;             // null in a simulation
+  std::optional<EndpointOptions> endpoints = {};
 };
 
 // Serves until the broker closes the control stream, then makes all state durable. If the engine cannot open, the process keeps

@@ -4,6 +4,7 @@
 
 #include "weir/base/loopback.h"
 #include "weir/base/metric_text.h"
+#include "weir/node/auth/service_security.h"
 #include "weir/node/broker.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/node/quorum_waits.h"
@@ -20,6 +21,8 @@ namespace {
 constexpr Duration kCancelWaitMax = 5s;
 constexpr Duration kSessionsEndWaitMax = 1s;
 constexpr Duration kQuorumCheckInterval = 1s;
+// The SQL process of a killed broker has the port of the endpoints until the kernel has freed its memory.
+constexpr Duration kEndpointPortWaitMax = 5s;
 constexpr Duration kStopWithoutQuorumMax = 2s;
 
 // Without a quorum, the SQL process can neither commit nor hand its jobs over, and would wait for each request to time out.
@@ -46,13 +49,29 @@ std::string sql_address(const runtime::Endpoint& listener, const std::string& ho
   return is_elsewhere ? fmt::format("{} on {}", listener.text(), host) : listener.text();
 }
 
-SqlService::SqlService(NodeContext& context, const Broker& broker, const auth::AccessControl& access_control)
+SqlService::SqlService(NodeContext& context, const Broker& broker, const ServiceSecurity& security)
     : context_(context),
       broker_(broker),
-      access_control_(access_control),
+      access_control_(security.access_control),
+      encryption_(security.encryption),
       supervisor_(std::make_unique<SqlSupervisor>(context.named("sql"), context.options.sql_launcher)) {}
 
 SqlService::~SqlService() = default;
+
+Task<Result<void>> SqlService::check() {
+  const std::optional<EndpointOptions>& endpoints = context_.options.endpoints;
+  if (!endpoints) co_return Result<void>();
+  if (!context_.options.is_broker)
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "weir.endpoints.listener requires the broker role; remove it from this controller");
+  runtime::Executor& executor = context_.environment.executor;
+  for (const MonoTime end = executor.now() + kEndpointPortWaitMax;;) {
+    const Result<runtime::Endpoint> free = co_await context_.environment.network.probe(endpoints->listener.bind);
+    if (free) co_return Result<void>();
+    if (executor.now() >= end) co_return fail(free.error().within("weir.endpoints.listener"));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + 100ms, context_.stop));
+  }
+}
 
 Task<Result<void>> SqlService::serve() {
   const NodeOptions& options = context_.options;
@@ -67,10 +86,11 @@ Task<Result<void>> SqlService::serve() {
                      {.requires_login = access_control_.requires_authentication(),
                       .broker = inter_broker_address(options),
                       .tls = options.to_brokers.tls,
-                      .directory_id = broker_.services().logs.directories().front().id.text()});
+                      .directory_id = broker_.services().logs.directories().front().id.text(),
+                      .service_tls = encryption_.service_settings()});
   // The engine reports any other error of its directory.
   const Result<runtime::DirEntry> objects = co_await context_.environment.disk.stat(options.engine.dir + "/objects");
-  if (objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->request_start();
+  if (options.endpoints || objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->request_start();
   co_return Result<void>();
 }
 

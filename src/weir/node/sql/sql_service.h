@@ -20,8 +20,10 @@
 namespace weir::node {
 
 class Broker;
+class Encryption;
 class PgService;
 class SqlSupervisor;
+struct ServiceSecurity;
 
 class SqlService final : public Component, public pgwire::SessionRunner {
  public:
@@ -29,12 +31,13 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   static constexpr Duration kScrapeWaitMax = 1s;
 
   // Without options.sql_launcher, every request fails with kUnavailable. All arguments outlive the service.
-  SqlService(NodeContext& context, const Broker& broker, const auth::AccessControl& access_control);
+  SqlService(NodeContext& context, const Broker& broker, const ServiceSecurity& security);
   ~SqlService() override;
 
   // Sets the PostgreSQL listener to advertise. Other nodes direct users to its address for this node's objects. Call before
   // serve(); the listener must be open when serve() runs.
   void advertise(const PgService& listener) { pg_service_ = &listener; }
+  Task<Result<void>> check() override;
   Task<Result<void>> serve() override;
   // Safe to call more than once.
   Task<Result<void>> stop() override;
@@ -58,6 +61,7 @@ class SqlService final : public Component, public pgwire::SessionRunner {
   NodeContext& context_;
   const Broker& broker_;
   const auth::AccessControl& access_control_;
+  const Encryption& encryption_;
   const PgService* pg_service_ = nullptr;
   RegisteredNodes nodes_;
   bool is_serving_ = false;

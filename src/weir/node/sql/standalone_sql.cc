@@ -11,6 +11,7 @@
 #include "weir/node/http/metric_aliases.h"
 #include "weir/node/http/process_metrics.h"
 #include "weir/node/sql/caller_engine.h"
+#include "weir/node/sql/endpoint_listener.h"
 #include "weir/node/sql/local_sessions.h"
 #include "weir/node/sql/member_name.h"
 #include "weir/node/sql/pg_service.h"
@@ -27,8 +28,14 @@ constexpr Duration kGroupLoadRetryInterval = 1s;
 // Serves metrics and health checks, and provides the console with process information and its backends.
 class SqlPages final : public http::Handler, public console::NodeInfoSource, public console::UserBackendFactory {
  public:
-  SqlPages(runtime::Environment& environment, const StandaloneSqlOptions& options, const runtime::Event& ready, EngineHost& host)
-      : environment_(environment), options_(options), ready_(ready), host_(host), engine_(host, environment.log) {}
+  SqlPages(runtime::Environment& environment, const StandaloneSqlOptions& options, const runtime::Event& ready, EngineHost& host,
+           const EndpointListener& endpoints)
+      : environment_(environment),
+        options_(options),
+        ready_(ready),
+        host_(host),
+        endpoints_(endpoints),
+        engine_(host, environment.log) {}
 
   Task<http::Response> handle(http::Request request) override {
     http::Response response;
@@ -36,6 +43,7 @@ class SqlPages final : public http::Handler, public console::NodeInfoSource, pub
       response.content_type = "text/plain; version=0.0.4; charset=utf-8";
       if (options_.process != nullptr) add_process_metrics(response.body, options_.process->stats());
       EngineMetrics metrics = co_await read_engine_metrics(&host_);
+      metrics.endpoints = endpoints_.metrics();
       add_engine_metrics(response.body, std::move(metrics));
       add_metric_aliases(response.body);
     } else if (request.path() == "/healthz") {
@@ -85,6 +93,7 @@ class SqlPages final : public http::Handler, public console::NodeInfoSource, pub
   const StandaloneSqlOptions& options_;
   const runtime::Event& ready_;
   EngineHost& host_;
+  const EndpointListener& endpoints_;
   CallerEngine engine_;
 };
 
@@ -147,11 +156,18 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   if (!group.empty() && options_.engine.member.empty()) {
     WEIR_CO_TRY(options_.engine.member, co_await default_member_name(&environment_, options_.engine.dir, options_.host_name));
   }
+  options_.engine.publisher = "group-" + group;
+  if (group.empty()) {
+    // The engine reports a directory that cannot be used.
+    const Result<std::string> name = co_await default_member_name(&environment_, options_.engine.dir, options_.host_name);
+    options_.engine.publisher = name.value_or("");
+  }
   options_.engine.directory_id = options_.host_name + ":" + options_.engine.dir;
   runtime::Event ready;
   EngineHost host(*shards.here, *shards.there, *shards.environment);
   CallerEngine engine(host);
-  SqlPages pages(environment_, options_, ready, host);
+  EndpointListener endpoints(environment_, shards, host, nullptr, options_.process);
+  SqlPages pages(environment_, options_, ready, host, endpoints);
   const AllowAll access_control;
   console::FileState state(environment_, options_.engine.dir + "/console.json");
   HttpServiceOptions http_options{access_control, pages, pages, pages, state, options_.engine.dir + "/history"};
@@ -178,6 +194,7 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
     const auto made = co_await engine.execute(options_.sql, {.unit = options_.unit});
     if (!made) outcome = fail(made.error());
   }
+  if (outcome && options_.endpoints) outcome = co_await endpoints.open(*options_.endpoints, options_.endpoint_tls);
   if (outcome) outcome = co_await pg_service.open();
   if (outcome) {
     (void)co_await pg_service.serve();
@@ -189,6 +206,7 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
     while (!stop.stop_requested()) (void)co_await never.wait(environment_.executor, Deadline::never(), stop);
     environment_.log.info("stopping");
   }
+  co_await endpoints.stop();
   (void)co_await pg_service.stop();
   co_await http_service.stop();
   load.stop.request_stop();

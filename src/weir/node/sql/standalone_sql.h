@@ -23,6 +23,8 @@ struct StandaloneSqlOptions {
   std::string unit;  // the unit's name
   const Process* process = nullptr;
   std::string host_name = {};  // for the default of EngineOptions::member
+  std::optional<EndpointOptions> endpoints = {};
+  std::optional<tls::Settings> endpoint_tls = {};
 };
 
 class StandaloneSql {

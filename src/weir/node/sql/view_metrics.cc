@@ -153,6 +153,7 @@ Task<EngineMetrics> read_engine_metrics(EngineHost* host) {
 }
 
 void add_engine_metrics(std::string& text, EngineMetrics metrics) {
+  text += metrics.endpoints;
   add_sql_memory_metrics(text, metrics.memory);
   add_job_metrics(text, metrics.jobs);
   std::erase_if(metrics.objects, [](const engine::ObjectStatus& object) { return object.is_remote; });

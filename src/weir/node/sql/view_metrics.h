@@ -16,6 +16,7 @@ struct EngineMetrics {
   std::vector<engine::ObjectStatus> objects;
   streams::MemoryUsage memory;
   engine::JobSummaries jobs = {};
+  std::string endpoints = {};  // their metrics, as text
 };
 
 class EngineHost;

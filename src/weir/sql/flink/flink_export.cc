@@ -57,6 +57,8 @@ class FlinkScript {
                                       alert->object->name));
     } else if (const auto* const dashboard = std::get_if<CreateDashboard>(&statement.what)) {
       text_ += "\n" + flink_comment(fmt::format("Skipped: dashboard \"{}\".", dashboard->object->name));
+    } else if (const auto* const endpoint = std::get_if<CreateEndpoint>(&statement.what)) {
+      text_ += "\n" + flink_comment(fmt::format("Skipped: endpoint \"{}\".", endpoint->object->name));
     } else if (statement.tag == "CREATE INDEX") {
       errors_.emplace_back(flink::unsupported(statement.tag).error().message());
     } else {

@@ -34,7 +34,7 @@ bool affects_only_its_names(const Statement& statement, std::string_view schema)
                             CreateViewStatement, CreateSinkStatement, CreateAlertStatement, CreateIndexStatement,
                             CreateDashboardStatement, CreateFunctionStatement, InsertStatement, UpdateStatement,
                             AlterTableStatement, CommentStatement, PauseStatement, VersionStatement, RefreshStatement,
-                            SilenceStatement>(statement);
+                            SilenceStatement, CreateEndpointStatement>(statement);
 }
 
 class Isolation {

@@ -26,7 +26,8 @@ struct ParseState {
   std::string_view expected_next;  // the tokens that could continue the statement, for a syntax error at its end
   std::vector<std::pair<Expr*, Identifier>> window_references;  // unresolved OVER references, pending a WINDOW clause
   std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
-  const std::vector<VariableBinding>* variables = nullptr;      // null outside a dashboard
+  const std::vector<VariableBinding>* variables = nullptr;      // null outside a dashboard or an endpoint
+  std::vector<Identifier>* references = nullptr;                // receives each :name; null outside an endpoint
   std::vector<std::string> with_names = {};                     // the WITH queries in scope
   std::optional<Error>* clock_error = nullptr;                  // see CreateViewStatement; null outside a plain view
 };
@@ -95,6 +96,15 @@ Result<SelectStatement> parse_dashboard_query(TokenStream& in, const std::vector
                                               std::vector<std::string>* topics);
 // :name
 Result<ExprPtr> parse_variable_reference(TokenStream& in, const ParseState& state);
+// A string, a number with an optional sign, true or false.
+Result<Identifier> parse_plain_value(TokenStream& in);
+// An optional WITH (name = value, ...) with such values. A name may be a reserved word, such as limit.
+Result<std::vector<Option>> parse_plain_options(TokenStream& in);
+
+// parse_endpoint.cc
+Result<CreateEndpointStatement> parse_create_endpoint(TokenStream& in, ParseState& state, CreateMode creation);
+// $1, as the literal of SourceText::arguments().
+Result<ExprPtr> parse_argument_reference(TokenStream& in);
 
 // parse_function.cc
 Result<CreateFunctionStatement> parse_create_function(TokenStream& in, CreateMode creation);

@@ -60,34 +60,6 @@ Result<std::optional<SelectStatement>> parse_item_query(TokenStream& in, const P
   return query;
 }
 
-// A string, a number with an optional sign, or a word.
-Result<Identifier> parse_dashboard_value(TokenStream& in) {
-  if (in.is_at_symbol("-") && in.peek(1).kind == TokenKind::kNumber) {
-    const Span sign = in.take().at;
-    const std::string& digits = in.take().text;
-    return Identifier{.text = "-" + digits, .at = in.since(sign)};
-  }
-  if (in.peek().kind != TokenKind::kString && in.peek().kind != TokenKind::kNumber && !in.is_at("true") && !in.is_at("false"))
-    return in.unexpected("a number, true, false or a value in single quotes");
-  return identifier_of(in.take());
-}
-
-// An optional WITH (name = value, ...). A name may be a reserved word, such as limit.
-Result<std::vector<Option>> parse_dashboard_options(TokenStream& in) {
-  std::vector<Option> options;
-  if (!in.take_words("with")) return options;
-  WEIR_CHECK(in.expect_symbol("("));
-  do {
-    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName) return in.unexpected("an option");
-    Option& option = options.emplace_back();
-    option.name = identifier_of(in.take());
-    WEIR_CHECK(in.expect_symbol("="));
-    WEIR_TRY(option.value, parse_dashboard_value(in));
-  } while (in.take_symbol(","));
-  WEIR_CHECK(in.expect_list_end());
-  return options;
-}
-
 // name [type] [DEFAULT literal] [AS query]
 Result<VariableDeclaration> parse_variable_declaration(TokenStream& in, const ParseState& state,
                                                        std::vector<VariableBinding>& variables) {
@@ -100,7 +72,7 @@ Result<VariableDeclaration> parse_variable_declaration(TokenStream& in, const Pa
     WEIR_TRY(variable.type, parse_type_name(in));
   }
   if (in.take_words("default") && !in.take_words("null")) {
-    WEIR_TRY(variable.default_value, parse_dashboard_value(in));
+    WEIR_TRY(variable.default_value, parse_plain_value(in));
   }
   WEIR_TRY(variable.query, parse_item_query(in, state, variables));
   VariableBinding& binding = variables.emplace_back(VariableBinding{.name = variable.name.text, .type = variable.type});
@@ -121,19 +93,45 @@ Result<PanelDeclaration> parse_panel_declaration(TokenStream& in, const ParseSta
   PanelDeclaration panel;
   panel.kind = identifier_of(in.take());
   WEIR_TRY(panel.title, in.expect_string("a title in single quotes"));
-  WEIR_TRY(panel.options, parse_dashboard_options(in));
+  WEIR_TRY(panel.options, parse_plain_options(in));
   WEIR_TRY(panel.query, parse_item_query(in, state, variables));
   return panel;
 }
 
 }  // namespace
 
+Result<Identifier> parse_plain_value(TokenStream& in) {
+  if (in.is_at_symbol("-") && in.peek(1).kind == TokenKind::kNumber) {
+    const Span sign = in.take().at;
+    const std::string& digits = in.take().text;
+    return Identifier{.text = "-" + digits, .at = in.since(sign)};
+  }
+  if (in.peek().kind != TokenKind::kString && in.peek().kind != TokenKind::kNumber && !in.is_at("true") && !in.is_at("false"))
+    return in.unexpected("a number, true, false or a value in single quotes");
+  return identifier_of(in.take());
+}
+
+Result<std::vector<Option>> parse_plain_options(TokenStream& in) {
+  std::vector<Option> options;
+  if (!in.take_words("with")) return options;
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    if (in.peek().kind != TokenKind::kName && in.peek().kind != TokenKind::kQuotedName) return in.unexpected("an option");
+    Option& option = options.emplace_back();
+    option.name = identifier_of(in.take());
+    WEIR_CHECK(in.expect_symbol("="));
+    WEIR_TRY(option.value, parse_plain_value(in));
+  } while (in.take_symbol(","));
+  WEIR_CHECK(in.expect_list_end());
+  return options;
+}
+
 Result<CreateDashboardStatement> parse_create_dashboard(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateDashboardStatement dashboard;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   dashboard.creation = creation;
   WEIR_TRY(dashboard.name, parse_object_name(in, "a dashboard name"));
-  WEIR_TRY(dashboard.options, parse_dashboard_options(in));
+  WEIR_TRY(dashboard.options, parse_plain_options(in));
   WEIR_CHECK(in.expect_symbol("("));
   if (in.take_symbol(")")) return dashboard;
   std::vector<VariableBinding> variables = time_range_variables(0, kDashboardCheckTimeUs);
@@ -172,14 +170,21 @@ Result<SelectStatement> parse_dashboard_query(TokenStream& in, const std::vector
 
 Result<ExprPtr> parse_variable_reference(TokenStream& in, const ParseState& state) {
   const Span begin = in.take().at;
-  WEIR_TRY(const Identifier name, in.expect_name("a variable name"));
+  const bool is_parameter = state.references != nullptr;
+  WEIR_TRY(const Identifier name, in.expect_name(is_parameter ? "a parameter name" : "a variable name"));
   const auto variable = std::ranges::find(*state.variables, name.text, &VariableBinding::name);
   if (variable == state.variables->end())
     return in.text().error_at(in.since(begin), SqlState::kUndefinedParameter,
-                              fmt::format("variable \"{}\" does not exist", name.text),
-                              fmt::format("declare it before its first use: VARIABLE {}", in.text().at(name.at)));
-  ExprPtr value = make_expr(variable->value ? Expr::Kind::kString : Expr::Kind::kNull, begin);
-  value->words.push_back({variable->value.value_or("null"), in.since(begin)});
+                              fmt::format("{} \"{}\" does not exist", is_parameter ? "parameter" : "variable", name.text),
+                              is_parameter ? fmt::format("declare it after the endpoint's name: ({} text)", in.text().at(name.at))
+                                           : fmt::format("declare it before its first use: VARIABLE {}", in.text().at(name.at)));
+  if (is_parameter) state.references->push_back({name.text, in.since(begin)});
+  ExprPtr value = make_expr(is_parameter      ? Expr::Kind::kParameter
+                            : variable->value ? Expr::Kind::kString
+                                              : Expr::Kind::kNull,
+                            begin);
+  value->words.push_back(
+      {is_parameter ? std::to_string(variable->parameter) : variable->value.value_or("null"), in.since(begin)});
   WEIR_TRY(value, finish_expr(in, std::move(value)));
   if (!variable->type) return value;
   ExprPtr cast = make_expr(Expr::Kind::kCast, begin);

@@ -112,6 +112,8 @@ Result<Statement> parse_explained_subject(TokenStream& in, ParseState& state, bo
     return in.error_at(create, SqlState::kFeatureNotSupported, "an index has no plan", "explain a query that reads its view");
   if (std::holds_alternative<CreateDashboardStatement>(explained.what))
     return in.error_at(create, SqlState::kFeatureNotSupported, "a dashboard has no plan", "explain the query of a panel");
+  if (std::holds_alternative<CreateEndpointStatement>(explained.what))
+    return in.error_at(create, SqlState::kFeatureNotSupported, "an endpoint has no plan", "explain its query, with values");
   if (std::holds_alternative<CreateFunctionStatement>(explained.what))
     return in.error_at(create, SqlState::kFeatureNotSupported, "a function has no plan", "explain a query that calls it");
   // Treat it as OR REPLACE, so that an existing object can be explained too.

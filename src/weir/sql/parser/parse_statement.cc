@@ -18,9 +18,9 @@ struct KindWords {
   std::string_view many;
 };
 constexpr KindWords kKinds[] = {
-    {"source", "sources"},    {"table", "tables"}, {"view", "views"},    {"materialized view", "materialized views"},
-    {"alert", "alerts"},      {"sink", "sinks"},   {"index", "indexes"}, {"dashboard", "dashboards"},
-    {"function", "functions"}};
+    {"source", "sources"},     {"table", "tables"},      {"view", "views"},    {"materialized view", "materialized views"},
+    {"alert", "alerts"},       {"sink", "sinks"},        {"index", "indexes"}, {"dashboard", "dashboards"},
+    {"function", "functions"}, {"endpoint", "endpoints"}};
 
 Result<Statement> parse_drop(TokenStream& in) {
   ParseState no_topics;
@@ -203,6 +203,7 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
     const bool is_function = !is_name_only && in.is_at("function") && !in.peek(1).is_symbol(".");
     for (const KindWords& kind : kKinds) {
       if (kind.one == "function" && !is_function) continue;
+      if (kind.one == "endpoint" && in.peek(1).is_symbol(".")) continue;
       if ((is_name_only && (kind.one == "index" || kind.one == "dashboard")) || in.take_words(kind.one)) break;
     }
     WEIR_TRY(show.name, is_function || in.peek(1).is_symbol("(") ? parse_name_of_kind(in, "function")
@@ -303,14 +304,14 @@ Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   for (const KindWords& kind : kKinds) {
     if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
   }
-  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT, DASHBOARD or FUNCTION";
+  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT, DASHBOARD, ENDPOINT or FUNCTION";
   constexpr std::string_view kMany =
-      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, FUNCTIONS, CONNECTORS, JOBS, WATERMARKS, "
-      "WAITING FIRINGS, STATISTICS or CREATE and a name";
-  constexpr std::string_view kWords[] = {"source", "table",     "view",     "index",      "sink",       "materialized",
-                                         "alert",  "dashboard", "function", "sources",    "tables",     "views",
-                                         "sinks",  "alerts",    "indexes",  "statistics", "dashboards", "functions"};
-  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(9);
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, ENDPOINTS, FUNCTIONS, CONNECTORS, JOBS, "
+      "WATERMARKS, WAITING FIRINGS, STATISTICS or CREATE and a name";
+  constexpr std::string_view kWords[] = {"source",    "table",    "view",     "index",      "sink",       "materialized", "alert",
+                                         "dashboard", "function", "endpoint", "endpoints",  "sources",    "tables",       "views",
+                                         "sinks",     "alerts",   "indexes",  "statistics", "dashboards", "functions"};
+  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(10);
   const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
   return in.unexpected(fmt::format("{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; " + did_you_mean(meant)));
 }
@@ -400,6 +401,8 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     WEIR_TRY(statement.what, parse_create_alert(in, state, creation));
   } else if (kind == "dashboard") {
     WEIR_TRY(statement.what, parse_create_dashboard(in, state, creation));
+  } else if (kind == "endpoint") {
+    WEIR_TRY(statement.what, parse_create_endpoint(in, state, creation));
   } else if (kind == "function") {
     WEIR_TRY(statement.what, parse_create_function(in, creation));
   } else if (kind == "index") {

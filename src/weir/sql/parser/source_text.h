@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +44,10 @@ class SourceText {
   std::vector<NameUse>* names() const { return names_; }
   void set_names(std::vector<NameUse>* names) { names_ = names; }
 
+  // The parser replaces $1, $2, ... with these literals; nullopt is NULL.
+  std::span<const std::optional<std::string>> arguments() const { return arguments_; }
+  void set_arguments(std::span<const std::optional<std::string>> arguments) { arguments_ = arguments; }
+
   std::string_view all() const { return text_; }
   std::string_view at(Span span) const { return text_.substr(span.begin, span.end - span.begin); }
   // Builds an error with a SqlDetail. Its message has the summary, the source line, a caret and `hint`.
@@ -60,6 +66,7 @@ class SourceText {
   std::string_view user_;
   PlanningBudget* budget_ = nullptr;
   std::vector<NameUse>* names_ = nullptr;
+  std::span<const std::optional<std::string>> arguments_;
 };
 
 // The error's message without the quoted line and the hint.

@@ -208,6 +208,7 @@ struct VariableBinding {
   std::string name;
   std::optional<TypeName> type = {};      // nullopt: inferred from each use, as for a quoted literal
   std::optional<std::string> value = {};  // nullopt for NULL
+  size_t parameter = 0;                   // of an endpoint: :name becomes the parameter with this number instead
 };
 struct VariableDeclaration {
   Identifier name;
@@ -226,6 +227,25 @@ struct CreateDashboardStatement {
   std::vector<Option> options;
   std::vector<VariableDeclaration> variables;
   std::vector<PanelDeclaration> panels;
+  CreateMode creation = CreateMode::kPlain;
+};
+// Where the value of an endpoint's parameter comes from. kRequest is the URL, or a field of the body.
+enum class ParameterSource : uint8_t { kRequest, kClaim, kHeader, kField, kBody };
+struct ParameterDeclaration {
+  Identifier name;
+  TypeName type;
+  ParameterSource source = ParameterSource::kRequest;
+  Identifier source_name;  // of the claim, the header or the field
+  bool has_default = false;
+  std::optional<Identifier> default_value;  // nullopt for NULL
+};
+struct CreateEndpointStatement {
+  Identifier name;
+  std::vector<ParameterDeclaration> parameters;
+  std::vector<Option> options;
+  std::variant<SelectStatement, InsertStatement> body;
+  Span body_at;
+  std::vector<Identifier> references;  // each :name in the body, in any order, and possibly repeated
   CreateMode creation = CreateMode::kPlain;
 };
 struct CreateFunctionStatement {
@@ -353,7 +373,7 @@ struct Statement {
                CreateIndexStatement, RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement,
                CommentStatement, CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement,
                CreateDashboardStatement, CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement,
-               AccessStatement>
+               AccessStatement, CreateEndpointStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

@@ -53,7 +53,8 @@ struct SessionContext {
   std::map<std::string, std::string, std::less<>> settings;  // by lowercase name; they override the server's
   std::vector<std::shared_ptr<const SessionActivity>> sessions;
   std::vector<PreparedStatementRow> prepared;
-  std::optional<SchemaLoad> load;  // it replaces search_path
+  std::optional<SchemaLoad> load;                     // it replaces search_path
+  std::vector<std::optional<std::string>> arguments;  // see SourceText::arguments()
 
   // Set by the binder.
   uint32_t sleep_calls = 0;

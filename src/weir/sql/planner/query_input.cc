@@ -140,7 +140,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   }
   if (object->plan == nullptr) {
     if (object->kind != ObjectKind::kAlert && object->kind != ObjectKind::kSink && object->kind != ObjectKind::kIndex &&
-        object->kind != ObjectKind::kDashboard && object->kind != ObjectKind::kFunction && object->kind != ObjectKind::kSchema) {
+        object->kind != ObjectKind::kDashboard && object->kind != ObjectKind::kFunction && object->kind != ObjectKind::kSchema &&
+        object->kind != ObjectKind::kEndpoint) {
       return text_.error_at(
           name.at, SqlState::kObjectNotInPrerequisiteState,
           fmt::format("cannot select from {} \"{}\" because it could not be loaded", name_of(object->kind), name.text),
@@ -159,6 +160,10 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   if (is_view_ && object->kind == ObjectKind::kSystemTable && !is_system_view(object->name)) {
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "system tables can only be used in ad hoc queries",
                           "join it when querying the view");
+  }
+  if (!rules().has_hold_view && object->kind == ObjectKind::kSystemTable && object->name == kRetentionHoldsView) {
+    return text_.error_at(name.at, SqlState::kFeatureNotSupported,
+                          "weir.retention_holds cannot be used until all nodes of the cluster are upgraded");
   }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;

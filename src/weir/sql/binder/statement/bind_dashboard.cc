@@ -35,22 +35,6 @@ void note_text_inputs(std::string_view sql, Dashboard::Query& query) {
   }
 }
 
-void note_query_inputs(const Catalog& catalog, std::vector<std::string> open, Dashboard::Query& query) {
-  note_text_inputs(query.sql, query);
-  for (std::set<std::string> seen; !open.empty();) {
-    const ObjectPtr input = catalog.find(open.back());
-    open.pop_back();
-    if (input == nullptr || !seen.insert(input->name).second) continue;
-    query.fingerprint = query.fingerprint * 31 + std::hash<std::string>()(input->text);
-    if (input->kind == ObjectKind::kMaterializedView) query.views.push_back(input->name);
-    if (input->kind == ObjectKind::kSystemTable) query.reads_clock = true;
-    if (input->function != nullptr && input->function->reads_clock) query.reads_clock = true;
-    if (input->kind != ObjectKind::kView && input->kind != ObjectKind::kFunction) continue;
-    note_text_inputs(input->text, query);
-    open.insert(open.end(), input->reads.begin(), input->reads.end());
-  }
-}
-
 bool has_source_leaf(const streams::PlanNode& plan) {
   return plan.kind == streams::PlanNode::Kind::kSource ||
          std::ranges::any_of(plan.inputs, [](const streams::PlanPtr& input) { return has_source_leaf(*input); });
@@ -145,6 +129,22 @@ Result<void> add_dashboard_panel(const StatementContext& context, const PanelDec
 }
 
 }  // namespace
+
+void note_query_inputs(const Catalog& catalog, std::vector<std::string> open, Dashboard::Query& query) {
+  note_text_inputs(query.sql, query);
+  for (std::set<std::string> seen; !open.empty();) {
+    const ObjectPtr input = catalog.find(open.back());
+    open.pop_back();
+    if (input == nullptr || !seen.insert(input->name).second) continue;
+    query.fingerprint = query.fingerprint * 31 + std::hash<std::string>()(input->text);
+    if (input->kind == ObjectKind::kMaterializedView) query.views.push_back(input->name);
+    if (input->kind == ObjectKind::kSystemTable) query.reads_clock = true;
+    if (input->function != nullptr && input->function->reads_clock) query.reads_clock = true;
+    if (input->kind != ObjectKind::kView && input->kind != ObjectKind::kFunction) continue;
+    note_text_inputs(input->text, query);
+    open.insert(open.end(), input->reads.begin(), input->reads.end());
+  }
+}
 
 Result<Prepared> bind_statement(const StatementContext& context, const CreateDashboardStatement& statement) {
   WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kDashboard, statement.creation));

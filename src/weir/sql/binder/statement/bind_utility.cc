@@ -107,10 +107,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const VersionSt
 
 Result<Prepared> bind_statement(const StatementContext& context, const CommentStatement& statement) {
   WEIR_TRY(const ObjectPtr object, object_of_listed_kind(context, statement.name, statement.kind, false, "COMMENT ON"));
-  if ((object->plan == nullptr && object->function == nullptr) || !object->parent.empty())
+  const bool is_called = !statement.kind.empty() && (object->function != nullptr || object->endpoint != nullptr);
+  if ((object->plan == nullptr && !is_called) || !object->parent.empty())
     return context.text.error_at(statement.name.at, SqlState::kFeatureNotSupported,
                                  fmt::format("cannot comment on {} \"{}\"", name_of(object->kind), object->name),
-                                 "only functions, sources, tables, views and their columns have comments");
+                                 "only functions, endpoints, sources, tables, views and their columns have comments");
   if (statement.kind.empty() && !object->plan->schema->find(statement.column.text))
     return context.text.error_at(
         statement.column.at, SqlState::kUndefinedColumn,

@@ -34,6 +34,7 @@ ObjectPtr object_of(const Prepared& prepared) {
   if (const auto* sink = std::get_if<CreateSink>(&prepared.what)) return sink->object;
   if (const auto* index = std::get_if<CreateIndex>(&prepared.what)) return index->object;
   if (const auto* dashboard = std::get_if<CreateDashboard>(&prepared.what)) return dashboard->object;
+  if (const auto* endpoint = std::get_if<CreateEndpoint>(&prepared.what)) return endpoint->object;
   if (const auto* function = std::get_if<CreateFunction>(&prepared.what)) return function->object;
   if (const auto* schema = std::get_if<CreateSchema>(&prepared.what)) return schema->object;
   return nullptr;

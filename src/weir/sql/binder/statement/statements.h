@@ -37,6 +37,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const RefreshSt
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateIndexStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateDashboardStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CreateEndpointStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateFunctionStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const SubscribeStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateTableAsStatement& statement);

@@ -1,0 +1,316 @@
+// Binds CREATE ENDPOINT: its parameters, its statement, and the rows that its result depends on.
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/clock_literal.h"
+#include "weir/columnar/expression/generic_planning.h"
+#include "weir/columnar/expression/parameter.h"
+#include "weir/sql/binder/expression/function_scope.h"
+#include "weir/sql/binder/options/endpoint_options.h"
+#include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/dashboard.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/planner/access_plan.h"
+#include "weir/sql/replayed_source.h"
+#include "weir/sql/system_views.h"
+
+namespace weir::sql {
+namespace {
+
+Result<Endpoint::Parameter> bind_endpoint_parameter(const SourceText& text, const ParameterDeclaration& declared,
+                                                    bool is_insert) {
+  WEIR_TRY(const columnar::Type type, bind_type(text, declared.type));
+  if (type.kind == columnar::TypeKind::kUnknown || type.oid_alias != columnar::OidAlias::kNone)
+    return text.error_at(declared.type.at, SqlState::kFeatureNotSupported, "a parameter cannot have this type");
+  const ParameterSource source = declared.source;
+  if (!is_insert && source != ParameterSource::kRequest && source != ParameterSource::kClaim)
+    return text.error_at(declared.name.at, SqlState::kFeatureNotSupported,
+                         "only an INSERT endpoint can read the headers and the body of a request");
+  if (source == ParameterSource::kClaim && declared.has_default)
+    return text.error_at(declared.name.at, SqlState::kInvalidObjectDefinition, "a parameter FROM CLAIM cannot have a default",
+                         "a request without the claim is rejected");
+  Endpoint::Parameter parameter{declared.name.text, type, source,
+                                source == ParameterSource::kRequest ? declared.name.text : declared.source_name.text};
+  if (declared.has_default) parameter.default_value = columnar::Value{type, {}};
+  if (!declared.default_value) return parameter;
+  const Result<ExpressionPtr> cast = columnar::make_cast(columnar::make_literal({{}, declared.default_value->text}), type);
+  Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
+  if (!value) return text.error_at(declared.default_value->at, value.error());
+  parameter.default_value = std::move(*value);
+  return parameter;
+}
+
+// Whether `part` of the statement refers to a parameter from this source.
+bool refers_to_source(const CreateEndpointStatement& statement, Span part, ParameterSource source) {
+  return std::ranges::any_of(statement.references, [&](const Identifier& reference) {
+    return reference.at.begin >= part.begin && reference.at.end <= part.end &&
+           std::ranges::any_of(statement.parameters, [&](const ParameterDeclaration& one) {
+             return one.name.text == reference.text && one.source == source;
+           });
+  });
+}
+
+// The comparisons with claims that follow another condition in WHERE. They are evaluated first, because a failure of that
+// condition for the row of another caller would reveal something about the row.
+std::vector<Span> late_claim_conditions(const CreateEndpointStatement& statement, const Expr& where) {
+  std::vector<Span> late;
+  bool follows_other = false;
+  for (size_t i = 0; where.kind == Expr::Kind::kAnd && i < where.operands.size(); ++i) {
+    const Expr& one = *where.operands[i];
+    const bool is_comparison = (one.kind == Expr::Kind::kInfix && one.words.front().text == "=") ||
+                               one.kind == Expr::Kind::kQuantified || one.kind == Expr::Kind::kIn;
+    const bool is_on_claim = is_comparison && refers_to_source(statement, one.at, ParameterSource::kClaim) &&
+                             !refers_to_source(statement, one.at, ParameterSource::kRequest);
+    if (is_on_claim && follows_other) late.push_back(one.at);
+    follows_other = follows_other || !is_on_claim;
+  }
+  return late;
+}
+
+// The span of an expression omits the opening parentheses of its first operand. `tokens` are those of the text from `offset` on.
+Span with_opening_parentheses(Span span, const std::vector<Token>& tokens, uint32_t offset) {
+  const auto first = std::ranges::find_if(tokens, [&](const Token& token) { return offset + token.at.begin >= span.begin; });
+  int depth = 0;
+  int missing = 0;
+  for (auto token = first; token != tokens.end() && offset + token->at.begin < span.end; ++token) {
+    if (token->is_symbol("(")) ++depth;
+    if (token->is_symbol(")")) missing = std::max(missing, -(--depth));
+  }
+  WEIR_ASSERT(missing <= first - tokens.begin(), missing);
+  return {offset + (first - missing)->at.begin, span.end};
+}
+
+// Splits the body at its references to parameters.
+Result<void> set_endpoint_pieces(const SourceText& text, const CreateEndpointStatement& statement, Endpoint& endpoint) {
+  const Span body = statement.body_at;
+  std::map<uint32_t, const Identifier*> references;
+  for (const Identifier& reference : statement.references) references[reference.at.begin] = &reference;
+  std::set<uint32_t> limits;             // the references in LIMIT, OFFSET and FETCH
+  std::vector<bool> is_in_limit{false};  // by depth of parentheses
+  const std::vector<Token> tokens = tokens_of(text.at(body));
+  for (const Token& token : tokens) {
+    if (token.is_symbol("(")) is_in_limit.push_back(is_in_limit.back());
+    if (token.is_symbol(")") && is_in_limit.size() > 1) is_in_limit.pop_back();
+    if (token.is_word("limit") || token.is_word("offset") || token.is_word("fetch")) is_in_limit.back() = true;
+    if (is_in_limit.back() && token.is_symbol(":")) limits.insert(body.begin + token.at.begin);
+  }
+  const auto append = [&](Span part) {
+    for (auto at = references.lower_bound(part.begin); at != references.end() && at->first < part.end; ++at) {
+      const auto parameter = std::ranges::find(endpoint.parameters, at->second->text, &Endpoint::Parameter::name);
+      endpoint.pieces.push_back({std::exchange(endpoint.last_piece, "").append(text.at({part.begin, at->first})),
+                                 static_cast<size_t>(parameter - endpoint.parameters.begin()),
+                                 limits.contains(at->first) && columnar::is_integer(parameter->type.kind)});
+      part.begin = at->second->at.end;
+    }
+    endpoint.last_piece += text.at(part);
+  };
+  const SelectStatement* const select = query_of(statement);
+  const Expr* const where = select == nullptr ? nullptr : select->query.where.get();
+  const std::vector<Span> late = where == nullptr ? std::vector<Span>() : late_claim_conditions(statement, *where);
+  const uint32_t split =
+      where == nullptr || late.empty() ? body.end : with_opening_parentheses(where->at, tokens, body.begin).begin;
+  append({body.begin, split});
+  for (const Span condition : late) {
+    endpoint.last_piece += " (";
+    append(with_opening_parentheses(condition, tokens, body.begin));
+    endpoint.last_piece += ") AND ";
+  }
+  append({split, body.end});
+  // Without its colon, "shopper = shopper" would show every caller all rows.
+  for (size_t i = 0; i < statement.parameters.size(); ++i) {
+    const Identifier& name = statement.parameters[i].name;
+    const bool is_named = std::ranges::any_of(tokens, [&](const Token& token) { return token.is_word(name.text); });
+    if (is_named && std::ranges::count(endpoint.pieces, i, &Endpoint::Piece::parameter) == 0)
+      return text.error_at(name.at, SqlState::kInvalidObjectDefinition, fmt::format("parameter \"{}\" is not used", name.text),
+                           fmt::format("refer to it as :{0}; without the colon, {0} is a column", text.at(name.at)));
+  }
+  return {};
+}
+
+// The name of a source whose records the plan reads at each execution; otherwise empty.
+std::string scanned_topic_of(const streams::PlanNode& step, const Catalog& catalog, bool is_cached = false) {
+  if (step.kind == streams::PlanNode::Kind::kSource) {
+    const ObjectPtr object = catalog.find(step.name);
+    const LeafName name = parse_leaf_name(step.name);
+    const bool is_system_table = object != nullptr && object->kind == ObjectKind::kSystemTable;
+    return is_system_table || (is_cached && !name.as_of_us) ? "" : std::string(name.relation);
+  }
+  for (const streams::PlanPtr& input : step.inputs) {
+    std::string name = scanned_topic_of(*input, catalog, step.kind == streams::PlanNode::Kind::kUpsert);
+    if (!name.empty()) return name;
+  }
+  return "";
+}
+
+bool restricts_column(const KeyCondition& condition, size_t column) {
+  using enum KeyCondition::Kind;
+  const auto restricts = [&](const KeyCondition& operand) { return restricts_column(operand, column); };
+  if (condition.kind == kAnd) return std::ranges::any_of(condition.operands, restricts);
+  if (condition.kind == kOr) return std::ranges::all_of(condition.operands, restricts);
+  return condition.kind != kConstant && condition.kind != kNotNull && condition.column.index == column;
+}
+
+// A reader without a filter needs all rows, so an index would not help it.
+bool scans_relation(const AccessPlan::Reader& reader, const Object& relation, const Catalog& catalog) {
+  if (reader.filters.empty() && reader.condition.is_true()) return false;
+  if (relation.has_key && (relation.key.empty() || restricts_column(reader.condition, relation.key.front()))) return false;
+  return std::ranges::none_of(catalog.indexes_of(relation.name), [&](const ObjectPtr& index) {
+    return !index->key.empty() && restricts_column(reader.condition, index->key.front());
+  });
+}
+
+void add_parameter_equalities(const KeyCondition& condition, Endpoint::Input& input) {
+  if (condition.kind == KeyCondition::Kind::kAnd) {
+    for (const KeyCondition& operand : condition.operands) add_parameter_equalities(operand, input);
+  }
+  if (condition.kind != KeyCondition::Kind::kEqual || !columnar::contains_parameter(*condition.value)) return;
+  const columnar::TypeKind kind = input.schema->fields[condition.column.index].type.kind;
+  if (kind != columnar::TypeKind::kJsonb && kind != columnar::TypeKind::kArray) input.equalities.push_back(condition);
+}
+
+// Plans the query for all values of its parameters, and finds its inputs. Returns a warning, or an empty string.
+std::string analyze_endpoint_query(const StatementContext& context, Endpoint& endpoint) {
+  const std::string sql = endpoint.text_for(std::vector<columnar::Value>(endpoint.parameters.size()));
+  std::vector<columnar::Type> types = endpoint.parameter_types();
+  SourceText text(sql, &types, kDashboardCheckTimeUs, context.text.user());
+  text.set_budget(context.text.budget());
+  columnar::GenericPlanning planning;
+  planning.use_typed_parameters(types.size());
+  const FunctionScope functions(context.catalog, FunctionScope::Use::kAdHoc);
+  const Result<std::optional<Statement>> parsed = parse_first_statement(text);
+  const auto* const select = parsed && *parsed ? std::get_if<SelectStatement>(&(*parsed)->what) : nullptr;
+  const Result<Prepared> bound =
+      select != nullptr ? bind_statement({text, context.catalog, (*parsed)->at}, *select) : fail(ErrorCode::kInvalidArgument);
+  endpoint.is_polled = endpoint.is_polled || !bound || planning.is_rejected();
+  if (!bound) return "";
+  const AccessPlan plan = plan_access(std::get<SelectRows>(bound->what));
+  std::string warning;
+  for (const AccessPlan::Reader& reader : plan.readers) {
+    const AccessPlan::Relation& relation = plan.relations[reader.relation];
+    const ObjectPtr object = context.catalog.find(relation.name);
+    if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
+    const bool is_table = object->kind != ObjectKind::kMaterializedView;
+    add_parameter_equalities(reader.condition,
+                             endpoint.inputs.emplace_back(Endpoint::Input{relation.name, relation.schema, is_table}));
+    if (is_table) endpoint.relations.push_back(relation.name);
+    if (warning.empty() && scans_relation(reader, *object, context.catalog))
+      warning = fmt::format("each call scans all rows of \"{}\"; create an index on the column that it compares", relation.name);
+  }
+  return warning;
+}
+
+Result<void> set_endpoint_columns(const SourceText& text, Span at, Endpoint& endpoint) {
+  if (const auto* const rows = std::get_if<SelectRows>(&endpoint.statement->what)) {
+    for (size_t i = 0; i < rows->names.size(); ++i)
+      endpoint.columns.fields.push_back({rows->names[i], rows->plan->schema->fields[i].type});
+  } else {
+    endpoint.columns = std::get<InsertRows>(endpoint.statement->what).returned_columns;
+  }
+  for (size_t i = 0; i < endpoint.columns.fields.size(); ++i) {
+    const std::string& name = endpoint.columns.fields[i].name;
+    if (endpoint.columns.find(name) != i)
+      return text.error_at(at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" specified more than once", name),
+                           "the columns become the keys of a JSON object; rename one with AS");
+  }
+  return {};
+}
+
+// Sets Endpoint::positional_columns. Returns a warning if a caller can replace the rows of others, or else an empty string.
+std::string analyze_endpoint_insert(const CreateEndpointStatement& statement, const InsertRows& rows, Endpoint& endpoint) {
+  const auto& insert = std::get<InsertStatement>(statement.body);
+  const Object& table = *rows.table;
+  std::vector<std::string> columns;
+  columns.reserve(table.table->required.size());
+  for (const Identifier& column : insert.columns) columns.push_back(column.text);
+  if (columns.empty()) {
+    for (size_t i = 0; i < table.table->required.size(); ++i) columns.push_back(table.plan->schema->fields[i].name);
+    endpoint.positional_columns = columns;
+  }
+  const bool replaces = rows.on_conflict == nullptr;
+  if (!replaces || insert.rows.empty() || !refers_to_source(statement, statement.body_at, ParameterSource::kClaim)) return "";
+  const auto has_key_from = [&](ParameterSource source) {
+    return std::ranges::any_of(table.key, [&](size_t key) {
+      const auto place = static_cast<size_t>(std::ranges::find(columns, table.plan->schema->fields[key].name) - columns.begin());
+      const std::vector<ExprPtr>& row = insert.rows.front();
+      return place < row.size() && row[place] != nullptr && refers_to_source(statement, row[place]->at, source);
+    });
+  };
+  if (has_key_from(ParameterSource::kClaim) || !has_key_from(ParameterSource::kRequest)) return "";
+  return fmt::format(
+      "a caller can replace the rows of other callers in \"{}\"; add the claim to the primary key, or use ON CONFLICT",
+      table.name);
+}
+
+// Checks the body as a client's Describe would.
+Result<std::shared_ptr<const Prepared>> check_endpoint_body(const StatementContext& context,
+                                                            const CreateEndpointStatement& statement,
+                                                            std::vector<columnar::Type> types) {
+  struct Checked {
+    std::vector<columnar::Type> types;  // the statement points to them
+    Prepared statement = {};
+  };
+  const auto checked = std::make_shared<Checked>(Checked{std::move(types)});
+  SourceText text(context.text.all(), &checked->types, kDashboardCheckTimeUs, context.text.user());
+  text.set_budget(context.text.budget());
+  FunctionScope functions(context.catalog, FunctionScope::Use::kAdHoc);
+  const StatementContext inner{text, context.catalog, statement.body_at};
+  WEIR_TRY(checked->statement, std::visit([&](const auto& body) { return bind_statement(inner, body); }, statement.body));
+  functions.share_calls().add_names_to(checked->statement.reads);
+  if (const SelectStatement* const select = query_of(statement)) {
+    WEIR_TRY(const Prepared query, bind_statement(inner, *select));
+    const std::string scanned = scanned_topic_of(*std::get<SelectRows>(query.what).plan, context.catalog);
+    if (!scanned.empty())
+      return text.error_at(select->query.at, SqlState::kFeatureNotSupported,
+                           fmt::format("each call of this endpoint would scan the topic of \"{}\"", scanned),
+                           "read a materialized view, or a table with a primary key");
+  }
+  return std::shared_ptr<const Prepared>(checked, &checked->statement);
+}
+
+}  // namespace
+
+Result<Prepared> bind_statement(const StatementContext& context, const CreateEndpointStatement& statement) {
+  const Catalog& catalog = context.catalog;
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kEndpoint, statement.creation));
+  if (exists) return Prepared{"CREATE ENDPOINT", CreateEndpoint{catalog.find(statement.name.text)}, true};
+  Endpoint endpoint;
+  endpoint.is_insert = std::holds_alternative<InsertStatement>(statement.body);
+  for (const ParameterDeclaration& declared : statement.parameters) {
+    WEIR_TRY(endpoint.parameters.emplace_back(), bind_endpoint_parameter(context.text, declared, endpoint.is_insert));
+  }
+  WEIR_CHECK(bind_endpoint_options(context.text, statement.options, endpoint));
+  WEIR_CHECK(set_endpoint_pieces(context.text, statement, endpoint));
+  const columnar::LiteralClock clock(kDashboardCheckTimeUs);
+  WEIR_TRY(endpoint.statement, check_endpoint_body(context, statement, endpoint.parameter_types()));
+  WEIR_CHECK(set_endpoint_columns(context.text, statement.body_at, endpoint));
+  auto object = std::make_shared<Object>();
+  for (const std::string& name : endpoint.statement->reads) {
+    const ObjectPtr read = catalog.find(name);
+    if (read == nullptr || read->kind != ObjectKind::kSystemTable || is_system_view(name)) object->reads.push_back(name);
+  }
+  std::string warning;
+  if (const auto* const insert = std::get_if<InsertRows>(&endpoint.statement->what)) {
+    if (std::ranges::count(object->reads, insert->table->name) == 0) object->reads.push_back(insert->table->name);
+    warning = analyze_endpoint_insert(statement, *insert, endpoint);
+  } else {
+    Dashboard::Query query{.id = "", .kind = "", .sql = std::string(context.text.at(statement.body_at))};
+    note_query_inputs(catalog, endpoint.statement->reads, query);
+    endpoint.relations = std::move(query.views);
+    endpoint.is_polled = query.reads_clock;
+    warning = analyze_endpoint_query(context, endpoint);
+  }
+  object->kind = ObjectKind::kEndpoint;
+  object->name = statement.name.text;
+  object->text = context.text.at(context.at);
+  object->endpoint = std::make_shared<const Endpoint>(std::move(endpoint));
+  return Prepared{
+      .tag = "CREATE ENDPOINT", .what = CreateEndpoint{std::move(object)}, .warning = std::move(warning), .has_new_syntax = true};
+}
+
+}  // namespace weir::sql

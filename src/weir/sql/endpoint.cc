@@ -1,0 +1,47 @@
+#include "weir/sql/endpoint.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/is_among.h"
+
+namespace weir::sql {
+
+std::string Endpoint::text_for(std::span<const columnar::Value> values) const {
+  std::string text;
+  for (const Piece& piece : pieces) {
+    std::string value = fmt::format("${}", piece.parameter + 1);
+    if (piece.is_inlined) {
+      const auto* const number = std::get_if<int64_t>(&values[piece.parameter].datum);
+      value = number == nullptr ? "NULL" : std::to_string(*number);
+    }
+    text += fmt::format("{} (CAST({} AS {}))", piece.text, value, name_of(parameters[piece.parameter].type));
+  }
+  return text + last_piece;
+}
+
+std::vector<columnar::Type> Endpoint::parameter_types() const {
+  std::vector<columnar::Type> types(parameters.size());
+  std::ranges::transform(parameters, types.begin(), &Parameter::type);
+  return types;
+}
+
+Result<void> check_inserted_columns(const Catalog& before, const Catalog& after) {
+  for (const auto& [name, object] : after.all()) {
+    const ObjectPtr old = object->endpoint == nullptr ? nullptr : before.find(name);
+    if (old == nullptr || old->endpoint == nullptr || old->text != object->text) continue;
+    const std::vector<std::string>& from = old->endpoint->positional_columns;
+    const std::vector<std::string>& to = object->endpoint->positional_columns;
+    for (size_t i = 0; i < std::min(from.size(), to.size()); ++i) {
+      // Two names that the other version lacks are those of a renamed column.
+      if (from[i] == to[i] || (!is_among(to, from[i]) && !is_among(from, to[i]))) continue;
+      return fail(SqlState::kDependentObjectsStillExist,
+                  fmt::format("endpoint \"{}\" would insert into column \"{}\" instead of \"{}\"; list the columns in its INSERT",
+                              name, to[i], from[i]));
+    }
+  }
+  return {};
+}
+
+}  // namespace weir::sql

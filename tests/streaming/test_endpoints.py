@@ -1,0 +1,267 @@
+"""CREATE ENDPOINT, and the calls of endpoints."""
+
+import json
+import re
+import ssl
+import subprocess
+import urllib.parse
+import urllib.request
+
+from support.endpoints import ORIGIN, Issuer, Listener
+from support.node import NodeTest, SqlRunner
+from support.pins import require_pinned
+from support.secure_node import AuthenticatingNode
+from support.server import PSQL, ROOT
+from support.waiting import WAIT_SECONDS, Failure
+
+require_pinned("webhooks")
+
+import openapi_spec_validator  # noqa: E402
+
+# The tables, views and endpoints of the manual's first example.
+SHOP, WEBHOOK_EXAMPLE = re.findall(r"^```sql\n(.*?)^```$", (ROOT / "docs/endpoints.md").read_text(), re.MULTILINE | re.DOTALL)
+UNAVAILABLE = (503, {"error": "the endpoint is unavailable"})
+
+
+class EndpointTest(NodeTest):
+    maxDiff = None
+
+    def start(self, sql=SHOP, *overrides, **options):
+        self.node = self.new_node(*overrides, **options)
+        self.listener = Listener(self.node)
+        self.node.start()
+        self.node.query(sql)
+        self.listener.wait_until_ready()
+        self.call = self.listener.call
+
+    def rows(self, *arguments, **options):
+        status, body = self.call(*arguments, **options)
+        self.assertEqual(status, 200, body)
+        return body["rows"]
+
+
+class CallTest(EndpointTest):
+    def test_each_caller_gets_only_their_rows(self):
+        """Fails if a request can choose its claim, or if an invalid token or a missing claim yields any result."""
+        self.start()
+        for user, product in [(1, "hat"), (1, "hat"), (1, "cap"), (2, 'it\'s a \\ "scarf"); --')]:
+            self.assertEqual(self.rows("/viewed", {"product": product}, user), [])
+        self.eventually(lambda: self.rows("/recommended", user=2), [{"product": 'it\'s a \\ "scarf"); --', "score": 1}])
+        self.eventually(
+            lambda: self.rows("/recommended", user=1), [{"product": "hat", "score": 2}, {"product": "cap", "score": 1}]
+        )
+        self.assertEqual(self.rows("/recommended?n=1", user=1), [{"product": "hat", "score": 2}])
+        self.assertEqual(self.rows("/recommended", user=3), [])
+        self.assertEqual(len(self.rows("/best_sellers")), 3)
+        for path in ("?shopper=2", "?sub=2", "?n=x", "?n=1&n=2", "?n=-1", "?n=%ff", "?n=%zz", "?n=99999999999"):
+            self.assertEqual(self.call("/recommended" + path, user=1)[0], 400, path)
+        for body in ({}, {"product": "a", "shopper": 2}, {"product": ["a"]}, {"product": "a\0"}, "[]", "{"):
+            self.assertEqual(self.call("/viewed", body, 1)[0], 400, body)
+        for subject in ("ann", "01", " 1", "1.0"):
+            self.assertEqual(self.call("/recommended", user=subject)[0], 403, subject)
+        issuer = self.listener.issuer
+        unsigned = "eyJhbGciOiJub25lIn0." + issuer.token(1).split(".")[1] + "."
+        foreign = Issuer(self.node.work, "other").token(1)
+        for token in ("", "x", unsigned, foreign, issuer.token(1, -1), issuer.token(1, aud="x"), issuer.token(1, iss="x")):
+            for path, body in (("/recommended", None), ("/viewed", {"product": "a"})):
+                self.assertEqual(self.call(path, body, headers={"Authorization": f"Bearer {token}"})[0], 401, token)
+        self.assertEqual(self.call(f"/recommended?access_token={issuer.token(1)}")[0], 401)
+        self.assertEqual(self.call("/viewed", {"product": "a"})[0], 401)
+        self.assertEqual(self.rows("/viewed", {"product": "a", "access_token": issuer.token(4)}), [])
+        self.assertEqual(self.node.query("SELECT user_id FROM clicks WHERE product = 'a'"), ["4"])
+
+        self.node.query("CREATE ENDPOINT teams (teams text[] FROM CLAIM 'app.teams') AS SELECT 'b' = ANY (:teams) AS is_member")
+        as_member = {"Authorization": f"Bearer {issuer.token(1, app={'teams': ['a', 'b']})}"}
+        self.assertEqual(self.rows("/teams", headers=as_member), [{"is_member": True}])
+        self.assertEqual(self.call("/teams", user=1), (403, {"error": 'the token has no claim "app.teams"'}))
+
+    def test_values_keep_their_types(self):
+        """Fails if a value differs between a URL, a JSON object and a form, or between a cached plan and a planned call."""
+        columns = "i bigint, t text, n numeric(6,2), b boolean, at timestamptz, j jsonb, a int[], f float8, raw bytea"
+        values = ", ".join(f":{column.split()[0]}" for column in columns.split(", "))
+        named = ", ".join(f"{value} AS {value[1:]}" for value in values.split(", "))
+        self.start(
+            f"CREATE TABLE typed ({columns}, PRIMARY KEY (i));"
+            f"CREATE ENDPOINT store ({columns}) WITH (access = 'public') AS INSERT INTO typed VALUES ({values}) RETURNING *;"
+            f"CREATE ENDPOINT echo ({columns}) WITH (access = 'public') AS SELECT {named};"
+            f"CREATE ENDPOINT found ({columns}) WITH (access = 'public') AS SELECT {named} FROM typed WHERE i = :i AND t = :t"
+        )
+        row = {"i": 2**62, "t": "é'\n:t $1", "n": 1.5, "b": True, "at": "2026-03-29T01:00:00Z", "j": {"k": [1]}, "a": [1, 2]}
+        row |= {"f": 0.1, "raw": "\\x00ff"}
+        form = urllib.parse.urlencode(row | {"j": json.dumps(row["j"])}, doseq=True)
+        self.assertEqual(self.rows("/store", row), [row])
+        self.assertEqual(self.rows("/store", form, headers={"Content-Type": "application/x-www-form-urlencoded"}), [row])
+        for path in ("/echo", "/found", "/found"):
+            self.assertEqual(self.rows(f"{path}?{form}"), [row])
+        self.assertEqual(self.rows("/store", dict.fromkeys(row) | {"i": 1}), [dict.fromkeys(row) | {"i": 1}])
+        self.assertEqual(self.call("/store", dict.fromkeys(row)), (400, {"error": "the endpoint cannot process these values"}))
+
+    def test_http(self):
+        """Fails if the listener serves anything else, admits another origin, lets caches keep private rows, or has no limits."""
+        self.start()
+        self.node.query(
+            "CREATE ENDPOINT few WITH (access = 'public', max_rows = 2) AS SELECT n FROM generate_series(1, 3) n ORDER BY n;"
+            "CREATE ENDPOINT rare WITH (rate_limit = 1, burst = 1) AS SELECT 1 AS n;"
+            "CREATE ENDPOINT slow WITH (access = 'public', timeout = '10 ms') AS SELECT count(*) FROM"
+            " generate_series(1, 100000) a, generate_series(1, 100000) b WHERE a + b = 0;"
+            "CREATE ENDPOINT share (n int) WITH (access = 'public') AS SELECT 1 / :n AS n;"
+            "COMMENT ON ENDPOINT best_sellers IS 'The top ten'"
+        )
+        for path in ("/", "/sql", "/metrics", "/views", "/clicks", "/interests", "/%zz"):
+            self.assertEqual(self.call(path), (404, {"error": "no such endpoint"}))
+        self.assertEqual([self.call("/viewed")[0], self.call("/best_sellers", {})[0]], [405, 405])
+        response, _ = self.listener.exchange("/recommended", user=1, headers={"Origin": ORIGIN})
+        self.assertEqual(response.headers["Access-Control-Allow-Origin"], ORIGIN)
+        self.assertEqual(response.headers["Cache-Control"], "private, no-store")
+        response, _ = self.listener.exchange("/viewed", {"product": "x"}, 1, {"Origin": ORIGIN + ".evil.example"})
+        self.assertEqual((response.status, response.headers["Access-Control-Allow-Origin"]), (403, None))
+        self.assertEqual(self.call("/viewed", {"product": "x" * (1 << 20)}, 1)[0], 413)
+        self.assertEqual(self.node.query("SELECT count(*) FROM clicks"), ["0"])
+        self.assertEqual(self.call("/few"), (200, {"rows": [{"n": 1}, {"n": 2}], "truncated": True}))
+        self.eventually(lambda: self.call("/rare", user=1)[0], 429)
+        self.assertEqual(self.rows("/rare", user=2), [{"n": 1}])
+        self.assertEqual(self.call("/slow")[0], 504)
+        self.assertEqual(self.call("/share?n=0"), (400, {"error": "the endpoint cannot process these values"}))
+        self.assertIn('endpoint "share": division by zero', self.node.log)
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.node.url + "/metrics") as metrics:
+            self.assertIn('weir_endpoint_requests_total{endpoint="slow",status="504"} 1', metrics.read().decode())
+
+        for user, paths in ((None, set()), (1, {"/rare", "/recommended", "/viewed"})):
+            description = self.call("/openapi.json", user=user)[1]
+            openapi_spec_validator.validate(description)
+            self.assertEqual(set(description["paths"]), {"/best_sellers", "/few", "/share", "/slow"} | paths)
+            self.assertEqual(description["paths"]["/best_sellers"]["get"]["description"], "The top ten")
+            self.assertNotRegex(json.dumps(description), "interests|top_products|shopper")
+
+    def test_definitions(self):
+        """Fails if an invalid definition is stored, or if an endpoint does not follow the objects that it names."""
+        self.start()
+        for definition, message in [
+            ("AS SELECT * FROM clicks", 'would scan the topic of "clicks"'),
+            ("AS SELECT * FROM topics.clicks", "cannot name a topic"),
+            ("AS INSERT INTO clicks SELECT * FROM clicks", "would scan the topic"),
+            ("AS DELETE FROM clicks", "SELECT or INSERT"),
+            ("AS SELECT :x", 'parameter "x" does not exist'),
+            ("AS SELECT 1 AS a, 2 AS a", "more than once"),
+            ("(x int DEFAULT 'y') AS SELECT :x", "invalid input"),
+            ("(x int FROM BODY) AS SELECT :x", "only an INSERT"),
+            ("(x int FROM CLAIM 'sub' DEFAULT 1) AS SELECT :x", "cannot have a default"),
+            ("(x int FROM CLAIM 'sub') WITH (access = 'public') AS SELECT :x", "requires a token"),
+            ("(user_id bigint FROM CLAIM 'sub') AS SELECT * FROM interests WHERE user_id = user_id", "is not used"),
+            ("WITH (acess = 'public') AS SELECT 1", "no option"),
+            ("WITH (signature = 'github', secret = 'x') AS INSERT INTO clicks VALUES (1)", "reference to its secret"),
+            ("AS SELECT pg_sleep(1)", "pg_sleep"),
+        ]:
+            with self.assertRaisesRegex(Failure, message):
+                self.node.query(f"CREATE ENDPOINT wrong {definition}")
+        by_product = "CREATE OR REPLACE ENDPOINT fans (p text) AS SELECT user_id FROM interests WHERE product = :p"
+        self.assertIn('scans all rows of "interests"', self.node.psql(by_product).stderr)
+        self.assertEqual(self.node.psql("CREATE INDEX ON interests (product)", by_product).stderr.count("scans"), 0)
+        self.assertEqual(self.node.query("SHOW ENDPOINTS"), ["best_sellers", "fans", "recommended", "viewed"])
+        for statement in ("DROP MATERIALIZED VIEW top_products", "ALTER TABLE clicks DROP COLUMN at"):
+            with self.assertRaisesRegex(Failure, "best_sellers|viewed"):
+                self.node.query(statement)
+        self.node.query(
+            "ALTER TABLE clicks RENAME TO visits",
+            "ALTER TABLE visits ADD COLUMN page text",
+            "ALTER TABLE visits RENAME COLUMN at TO seen",
+            "ALTER MATERIALIZED VIEW interests RENAME TO scores",
+            "CREATE SCHEMA shop",
+            "ALTER ENDPOINT recommended SET SCHEMA shop",
+        )
+        self.node.restart()
+        self.listener.wait_until_ready()
+        self.rows("/viewed", {"product": "hat"}, 1)
+        self.eventually(lambda: self.call("/shop/recommended", user=1), (200, {"rows": [{"product": "hat", "score": 1}]}))
+        self.assertEqual(self.call("/recommended", user=1)[0], 404)
+        self.node.query("ALTER MATERIALIZED VIEW scores PAUSE")
+        self.assertEqual(self.call("/shop/recommended", user=1)[1], {"rows": [{"product": "hat", "score": 1}], "stale": True})
+        self.node.query("DROP MATERIALIZED VIEW top_products FORCE")
+        self.assertEqual(self.call("/best_sellers"), UNAVAILABLE)
+
+    def test_callers_stay_apart(self):
+        """Fails if a token is stored, if an error reveals another's row, or if a changed table redirects or exposes a column."""
+        self.start(
+            "CREATE TABLE notes (id int PRIMARY KEY, who text, n int);"
+            "CREATE ENDPOINT raw (doc text FROM BODY) AS INSERT INTO notes VALUES (9, :doc);"
+            "CREATE ENDPOINT probe (id int, me text FROM CLAIM 'sub') AS"
+            " SELECT n FROM notes WHERE (id) = (:id) AND 1 / n >= 0 AND ((who) = (:me));"
+            "CREATE ENDPOINT number (me numeric(10,0) FROM CLAIM 'sub') AS SELECT :me AS me"
+        )
+        add = "CREATE OR REPLACE ENDPOINT add (id int, me text FROM CLAIM 'sub') AS INSERT INTO notes VALUES (:id, :me, 0)"
+        self.assertIn("can replace the rows of other callers", self.node.psql(add).stderr)
+        self.assertNotIn("WARNING", self.node.psql(add + " ON CONFLICT DO NOTHING RETURNING *").stderr)
+        self.assertEqual(self.call("/raw", {"access_token": self.listener.issuer.token("bob")})[0], 401)
+        self.rows("/add", {"id": 1}, "bob")
+        for _ in range(3):
+            self.assertEqual([self.call("/probe?id=1", user=user)[0] for user in ("ann", "bob")], [200, 400])
+        self.assertEqual([self.call("/number", user=user)[0] for user in ("7", "007", "7.4")], [200, 403, 403])
+        with self.assertRaisesRegex(Failure, 'would insert into column "other" instead of "who"'):
+            self.node.query("CREATE OR REPLACE TABLE notes (id int PRIMARY KEY, other text, n int, who text)")
+        self.node.query("ALTER TABLE notes ADD COLUMN private text DEFAULT 'x'", "ALTER TABLE notes RENAME COLUMN n TO m")
+        self.assertEqual(self.rows("/add", {"id": 2}, "ann"), [{"id": 2, "who": "ann", "n": 0}])
+
+    def test_copy_in_a_schema(self):
+        """Fails if the endpoints of a developer's copy write to the real table, or replace the real endpoints."""
+        self.start("SELECT 1")
+        file = self.node.work / "shop.sql"
+        file.write_text(SHOP)
+        self.node.command("sql", "load", file)
+        self.node.command("sql", "load", file, "--schema", "dev")
+        self.rows("/dev/viewed", {"product": "test"}, 1)
+        self.rows("/viewed", {"product": "real"}, 1)
+        self.eventually(lambda: self.rows("/dev/best_sellers"), [{"product": "test", "clicks": 1}])
+        self.eventually(lambda: self.rows("/best_sellers"), [{"product": "real", "clicks": 1}])
+
+    def test_owner(self):
+        """Fails if an endpoint does more than its owner may, also in an open stream, or if any user can publish rows."""
+        self.start(node_class=AuthenticatingNode)
+        (self.node.work / "password").write_text("secret")
+        self.node.command("user", "add", "ann", "--password-file", self.node.work / "password")
+        address = f"host=127.0.0.1 port={self.node.port + 3} dbname=weir user=ann password=secret"
+
+        def errors_of(sql):
+            return subprocess.run(
+                [PSQL, "-XAtq", address, "-c", sql], capture_output=True, text=True, timeout=WAIT_SECONDS
+            ).stderr
+
+        self.eventually(lambda: errors_of("SELECT 1"), "")
+        self.node.query("CREATE SCHEMA app; GRANT ALL ON SCHEMA app TO ann; GRANT INSERT ON clicks TO ann")
+        top = "CREATE ENDPOINT app.top {} AS SELECT * FROM top_products"
+        self.assertIn("does not exist", errors_of(top.format("")))
+        self.node.query("GRANT SELECT ON top_products TO ann")
+        self.assertIn("not authorized to alter the cluster", errors_of(top.format("WITH (access = 'public')")))
+        add = "CREATE ENDPOINT app.add AS INSERT INTO clicks VALUES (1, 'hat')"
+        self.assertIn("permission denied", errors_of(add + " RETURNING *"))
+        self.assertEqual(errors_of(top.format("")) + errors_of(add), "")
+        self.rows("/app/add", {}, 1)
+        with self.listener.stream("/app/top", 1) as stream:
+            stream.wait_for({"rows": [{"product": "hat", "clicks": 1}]})
+            self.node.query("REVOKE SELECT ON top_products FROM ann")
+            self.assertEqual(self.call("/app/top", user=1), UNAVAILABLE)
+            self.rows("/app/add", {}, 1)
+            self.assertEqual((stream.wait_for_end(), stream.results[-1]["rows"][0]["clicks"]), ("the endpoint is unavailable", 1))
+        self.node.query("GRANT SELECT ON top_products TO ann")
+        self.eventually(lambda: self.rows("/app/top", user=1), [{"product": "hat", "clicks": 2}])
+        self.node.command("user", "remove", "ann")
+        self.eventually(lambda: self.call("/app/add", {}, 1), UNAVAILABLE)
+
+    def test_tls_and_sql_run(self):
+        """Fails if the listener ignores https, or if a process without a broker does not serve endpoints."""
+        broker = self.new_node()
+        port = Listener(broker).port
+        broker.overrides.append(f"weir.endpoints.listener=https://127.0.0.1:{port}")
+        broker.start()
+        trust = urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=broker.work / "data/state/access/ca.pem"))
+        opener = urllib.request.build_opener(trust, urllib.request.ProxyHandler({}))
+        self.eventually(lambda: json.load(opener.open(f"https://localhost:{port}/openapi.json"))["paths"], {}, ignoring=OSError)
+        runner = self.new_node(node_class=SqlRunner)
+        (runner.work / "shop.sql").write_text(SHOP)
+        runner.arguments += [runner.work / "shop.sql", "--bootstrap-server", broker.bootstrap]
+        listener = Listener(runner)
+        runner.start()
+        listener.wait_until_ready()
+        with listener.stream("/recommended", 1) as stream:
+            listener.call("/viewed", {"product": "hat"}, 1)
+            stream.wait_for({"rows": [{"product": "hat", "score": 1}]})
+            self.assertEqual(runner.stop(), 0)
