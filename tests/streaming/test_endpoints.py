@@ -189,7 +189,9 @@ class CallTest(EndpointTest):
             "CREATE ENDPOINT number (me numeric(10,0) FROM CLAIM 'sub') AS SELECT :me AS me"
         )
         add = "CREATE OR REPLACE ENDPOINT add (id int, me text FROM CLAIM 'sub') AS INSERT INTO notes VALUES (:id, :me, 0)"
-        self.assertIn("can replace the rows of other callers", self.node.psql(add).stderr)
+        for unsafe in (add, add.replace("id int", "id int FROM HEADER 'x-id'")):
+            with self.assertRaisesRegex(Failure, "could replace the rows of other callers"):
+                self.node.query(unsafe)
         self.assertNotIn("WARNING", self.node.psql(add + " ON CONFLICT DO NOTHING RETURNING *").stderr)
         self.assertEqual(self.call("/raw", {"access_token": self.listener.issuer.token("bob")})[0], 401)
         self.rows("/add", {"id": 1}, "bob")

@@ -1,5 +1,6 @@
 // Binds CREATE ENDPOINT: its parameters, its statement, and the rows that its result depends on.
 #include <algorithm>
+#include <array>
 #include <map>
 #include <memory>
 #include <set>
@@ -221,8 +222,9 @@ Result<void> set_endpoint_columns(const SourceText& text, Span at, Endpoint& end
   return {};
 }
 
-// Sets Endpoint::positional_columns. Returns a warning if a caller can replace the rows of others, or else an empty string.
-std::string analyze_endpoint_insert(const CreateEndpointStatement& statement, const InsertRows& rows, Endpoint& endpoint) {
+// Sets Endpoint::positional_columns. Fails if a caller could replace the rows of others, unless ON CONFLICT says so.
+Result<void> analyze_endpoint_insert(const SourceText& text, const CreateEndpointStatement& statement, const InsertRows& rows,
+                                     Endpoint& endpoint) {
   const auto& insert = std::get<InsertStatement>(statement.body);
   const Object& table = *rows.table;
   std::vector<std::string> columns;
@@ -233,18 +235,22 @@ std::string analyze_endpoint_insert(const CreateEndpointStatement& statement, co
     endpoint.positional_columns = columns;
   }
   const bool replaces = rows.on_conflict == nullptr;
-  if (!replaces || insert.rows.empty() || !refers_to_source(statement, statement.body_at, ParameterSource::kClaim)) return "";
-  const auto has_key_from = [&](ParameterSource source) {
-    return std::ranges::any_of(table.key, [&](size_t key) {
-      const auto place = static_cast<size_t>(std::ranges::find(columns, table.plan->schema->fields[key].name) - columns.begin());
-      const std::vector<ExprPtr>& row = insert.rows.front();
-      return place < row.size() && row[place] != nullptr && refers_to_source(statement, row[place]->at, source);
-    });
-  };
-  if (has_key_from(ParameterSource::kClaim) || !has_key_from(ParameterSource::kRequest)) return "";
-  return fmt::format(
-      "a caller can replace the rows of other callers in \"{}\"; add the claim to the primary key, or use ON CONFLICT",
-      table.name);
+  if (!replaces || !refers_to_source(statement, statement.body_at, ParameterSource::kClaim)) return {};
+  for (const std::vector<ExprPtr>& row : insert.rows) {
+    const auto has_key_from = [&](ParameterSource source) {
+      return std::ranges::any_of(table.key, [&](size_t key) {
+        const std::string& name = table.plan->schema->fields[key].name;
+        const auto place = static_cast<size_t>(std::ranges::find(columns, name) - columns.begin());
+        return place < row.size() && row[place] != nullptr && refers_to_source(statement, row[place]->at, source);
+      });
+    };
+    using enum ParameterSource;
+    if (has_key_from(kClaim) || !std::ranges::any_of(std::array{kRequest, kField, kHeader, kBody}, has_key_from)) continue;
+    return text.error_at(statement.body_at, SqlState::kInvalidObjectDefinition,
+                         fmt::format("a caller could replace the rows of other callers in \"{}\"", table.name),
+                         "add the claim to the primary key, or say with ON CONFLICT what happens to an existing row");
+  }
+  return {};
 }
 
 // Checks the body as a client's Describe would.
@@ -297,7 +303,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateEnd
   std::string warning;
   if (const auto* const insert = std::get_if<InsertRows>(&endpoint.statement->what)) {
     if (std::ranges::count(object->reads, insert->table->name) == 0) object->reads.push_back(insert->table->name);
-    warning = analyze_endpoint_insert(statement, *insert, endpoint);
+    WEIR_CHECK(analyze_endpoint_insert(context.text, statement, *insert, endpoint));
   } else {
     Dashboard::Query query{.id = "", .kind = "", .sql = std::string(context.text.at(statement.body_at))};
     note_query_inputs(catalog, endpoint.statement->reads, query);
