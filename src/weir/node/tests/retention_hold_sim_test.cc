@@ -52,7 +52,7 @@ class HeldCluster {
       auto stream = world.run(visitor_, visitor_.environment().network.connect({host(attempt % kNodes), 9092}, soon));
       if (!stream) continue;
       Wire wire(world, visitor_, std::move(*stream));
-      const auto response = wire.call(request, version, 10s);
+      auto response = wire.call(request, version, 10s);
       if (response && protocol::errors_in(Request::Response::kMessage, &*response).empty()) return;
     }
     ADD_FAILURE() << Request::kMessage.name << " did not succeed";
