@@ -8,6 +8,7 @@
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
 #include "weir/replication/partition_config.h"
+#include "weir/replication/retention_holds.h"
 
 namespace weir::replication {
 namespace {
@@ -56,7 +57,10 @@ struct Cluster {
     set(ConfigResourceType::kBroker, "1", own);
     set(ConfigResourceType::kTopic, "t", overrides);
     const metadata::ImageRef image = delta.finish();
-    return fields_of(partition_config({*image, fixed, BrokerId(1)}, *image->topic("t")));
+    const PartitionConfig config = partition_config({*image, fixed, BrokerId(1)}, *image->topic("t"));
+    if (config.hold == nullptr) return fields_of(config);
+    return fmt::format("{} | {} {} {}", fields_of(config), config.hold->readers.entries().front(), config.hold->limits.max_ms,
+                       config.hold->limits.max_bytes);
   }
 };
 
@@ -73,6 +77,7 @@ std::string another_value(const ConfigOption& option) {
 std::map<std::string, std::string> company_of(std::string_view name) {
   if (name.starts_with("compression.") && name.ends_with(".level"))
     return {{"compression.type", std::string(name.substr(12, name.size() - 18))}};
+  if (name.starts_with("weir.retention.hold.")) return {{"weir.retention.readers", "billing"}};
   return {};
 }
 

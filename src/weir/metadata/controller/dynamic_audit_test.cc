@@ -140,6 +140,7 @@ TEST(DynamicAudit, an_accepted_topic_option_is_applied) {
     if (status_of(option.effect) != ConfigStatus::kHonoured || is_tier_option(option)) continue;
     if (option.name.ends_with(".throttled.replicas")) continue;          // ReplicationQuota's tests cover them
     if (option.name == "errors.deadletterqueue.group.enable") continue;  // tests/queues covers it
+    if (option.name.starts_with("weir.retention.")) continue;            // PartitionConfig's tests cover them
     ConfigMap overrides;
     overrides.set(std::string(option.name), audit_value(option));
     EXPECT_FALSE(effective_topic_config(cluster.context().configs(), overrides) == before) << option.name;

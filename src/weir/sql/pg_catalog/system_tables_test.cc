@@ -59,7 +59,7 @@ SystemRow row_where(std::string_view table, std::string_view column, std::string
 // default.
 TEST(SystemTables, all_can_be_read) {
   const Catalog catalog = catalog_of(kObjects);
-  ASSERT_THAT(system_relations(), SizeIs(226));
+  ASSERT_THAT(system_relations(), SizeIs(227));
   for (const SystemRelation& relation : system_relations()) {
     const ObjectPtr table = system_table(relation.full_name);
     ASSERT_NE(table, nullptr) << relation.full_name;
