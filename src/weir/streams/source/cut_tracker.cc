@@ -36,7 +36,7 @@ void CutTracker::start(bool is_at_cut, std::optional<CutReader::History> history
 }
 
 bool CutTracker::has_positions() const {
-  return std::ranges::any_of(tables_, [this](const Table& table) { return !context_.feed.taken_offsets(table.topic).empty(); });
+  return std::ranges::any_of(tables_, [this](const Table& table) { return context_.feed.has_positions(table.topic); });
 }
 
 void CutTracker::close() {

@@ -83,6 +83,7 @@ void SourceFeed::set_first_offsets(const std::string& name, Uuid id, const std::
   for (const std::unique_ptr<Topic>& topic : topics_) {
     const bool is_same_topic = topic->scan.topic == name && (topic->scan.id.is_zero() || topic->scan.id == id);
     if (!is_same_topic || topic->has_start || !topic->scan.reads_all_records()) continue;
+    topic->is_at_first_offsets = topic->partitions.empty();
     // A partition after the last stored one was added later, or no longer exists.
     const int32_t last = topic->partitions.empty() ? INT32_MAX : topic->partitions.rbegin()->first.value();
     for (int32_t index = 0; index < std::ssize(offsets) && index <= last; ++index) {
@@ -181,6 +182,7 @@ DecodedChunkPtr SourceFeed::take_chunk(Topic& topic) {
 }
 
 void SourceFeed::on_taken(Topic& topic, const DecodedChunk& chunk) {
+  topic.is_at_first_offsets = false;
   topic.unpublished_records += static_cast<int64_t>(chunk.records);
   const TimestampUs wall = readers_.environment().clock.wall_ms() * 1000;
   const MonoTime now = readers_.environment().executor.now();
@@ -338,6 +340,10 @@ EndOffsets SourceFeed::taken_offsets(size_t topic) const {
     ends.push_back(state.taken.next);
   }
   return ends;
+}
+
+bool SourceFeed::has_positions(size_t topic) const {
+  return !topics_[topic]->partitions.empty() && !topics_[topic]->is_at_first_offsets;
 }
 
 EndOffsets SourceFeed::arrived_offsets(size_t topic) const {

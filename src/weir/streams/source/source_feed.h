@@ -119,6 +119,8 @@ class SourceFeed {
   // Whether no record below `ends` is left.
   bool has_taken(size_t topic, const EndOffsets& ends) const;
   EndOffsets taken_offsets(size_t topic) const;
+  // False until the job has a position of its own, not counting those of set_first_offsets().
+  bool has_positions(size_t topic) const;
   // The offsets after the records that have been queued.
   EndOffsets arrived_offsets(size_t topic) const;
   // Whether the reader has met offsets that compaction has removed, since the last call. It does so before they are passed.
@@ -141,6 +143,7 @@ class SourceFeed {
     std::map<PartitionIndex, PartitionState> partitions;
     int64_t unpublished_records = 0;
     bool has_metadata = false;
+    bool is_at_first_offsets = false;  // all of `partitions` are from set_first_offsets(), and no record has been taken
     bool has_start = false;            // it has a start that is stored as positions
     std::optional<ScanRange> start;    // that start, until the positions are known
     std::optional<Error> start_error;  // why they are not known, or why pass_gaps() has failed

@@ -34,7 +34,7 @@ DeleteRepair::DeleteRepair(InputContext& context, JobDataflows& dataflows, const
     readers_.push_back({dataflow, input, rows, has_versions});
     stored_ms_ = dataflows.progress().input_state(dataflow).complete_ms(source.topic);
   }
-  complete_ms_ = context.feed.taken_offsets(topic).empty() ? context.wall_ms() : stored_ms_;
+  complete_ms_ = context.feed.has_positions(topic) ? stored_ms_ : context.wall_ms();
 }
 
 void DeleteRepair::close() {
