@@ -1,5 +1,7 @@
 """Retention that waits for named readers, on one node."""
 
+import json
+
 from holding import (
     FAST_RETENTION,
     ONE_HOUR,
@@ -111,6 +113,23 @@ class Objects(NodeTest):
         eventually(lambda: node.query("SELECT * FROM copy"), ["7"])
         node.query("DROP MATERIALIZED VIEW renamed CASCADE")
         self.assertEqual(sql_groups(node), [])
+
+    def test_hold_survives_a_restore(self):
+        """Fails if retention deletes the restored records before the object has published its offsets."""
+        node = self.start_node(*FAST_RETENTION)
+        create_held_topic(node, "weir-sql.copy*")
+        node.query(SOURCE, f"CREATE MATERIALIZED VIEW total AS {COUNT}")
+        node.query(f"CREATE SINK copy AS SELECT n FROM {TOPIC} WITH (topic = 'out'); ALTER SINK copy PAUSE")
+        node.produce_lines(TOPIC, numbers(5))
+        node.command("backup", "--to", node.work / "backup")
+        saved = json.loads((node.work / "backup/backup.json").read_text())["groups"]
+        self.assertEqual([group["name"] for group in saved], ["weir-sql.copy"])
+        restored = self.start_node(*FAST_RETENTION, "log.retention.check.interval.ms=1")
+        restored.command("restore", node.work / "backup")
+        expect_holds(restored, 0, {"weir-sql.copy": 0})
+        restored.command("recovery", "finish")
+        restored.query("ALTER SINK copy RESUME")
+        eventually(lambda: [value for _, value in restored.sink_records("out")], numbers(5))
 
     def test_object_that_has_never_run_reports_its_gap(self):
         """Fails if a sink without stored positions continues at the log start in silence."""

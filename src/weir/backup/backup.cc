@@ -124,6 +124,7 @@ class Backup {
     if (has_sql) WEIR_CO_CHECK(co_await add_sql());
     if (args_.tails.empty()) WEIR_CO_CHECK(co_await back_up_recoveries(&context_, &manifest_));
     if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
+    keep_holding_sql_groups(manifest_);
     keep_positions_of_topics();
     if (!args_.topics.empty()) omit_unrelated_group_configs(manifest_, warnings_);
     warnings_.insert(warnings_.end(), manifest_.group_warnings.begin(), manifest_.group_warnings.end());

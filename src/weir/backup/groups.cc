@@ -165,8 +165,8 @@ Task<Result<void>> back_up_groups(ClientContext* context, Manifest* manifest) {
   WEIR_CO_TRY(const auto listed, co_await groups.list(context->patience()));
   std::set<std::string> existing;
   for (const client::ListedGroup& group : listed) {
-    if (is_sink_id(group.name) || is_sql_reader_group(group.name)) continue;
-    existing.insert(group.name);
+    if (is_sink_id(group.name)) continue;
+    if (!is_sql_reader_group(group.name)) existing.insert(group.name);
     const bool is_share = ascii_lower(group.type) == "share";
     const auto offsets = co_await admin::read_group_offsets(&context->cluster, group.name, is_share, context->patience());
     if (!offsets && is_share && offsets.error().code() == ErrorCode::kUnsupportedVersion) {
@@ -180,6 +180,19 @@ Task<Result<void>> back_up_groups(ClientContext* context, Manifest* manifest) {
       manifest->groups.back().positions.push_back({key.topic, key.index.value(), committed.offset.value(), committed.metadata});
   }
   co_return co_await back_up_group_configs(context, std::move(existing), manifest);
+}
+
+void keep_holding_sql_groups(Manifest& manifest) {
+  for (BackupGroup& group : manifest.groups) {
+    if (!is_sql_reader_group(group.name)) continue;
+    std::erase_if(group.positions, [&](const BackupPosition& position) {
+      const auto topic = std::ranges::find(manifest.topics, position.topic, &BackupTopic::name);
+      if (topic == manifest.topics.end()) return true;
+      const auto readers = std::ranges::find(topic->configs, kRetentionReadersOption, &SavedConfigs::value_type::first);
+      return readers == topic->configs.end() || !RetentionReaders(readers->second).covers(group.name);
+    });
+    for (BackupPosition& position : group.positions) position.offset = 0;
+  }
 }
 
 void omit_unrelated_group_configs(Manifest& manifest, std::vector<std::string>& warnings) {

@@ -12,6 +12,10 @@ namespace weir::backup {
 // Sets the manifest's groups, group_configs and group_warnings. Errors: those of the cluster.
 Task<Result<void>> back_up_groups(ClientContext* context, Manifest* manifest);
 
+// Reduces the groups of SQL objects to the topics whose retention waits for them, and to offset 0. After a restore they hold all
+// records until the objects publish where they continue.
+void keep_holding_sql_groups(Manifest& manifest);
+
 // For --topic: removes the configurations of the groups without saved offsets, and adds a warning.
 void omit_unrelated_group_configs(Manifest& manifest, std::vector<std::string>& warnings);
 

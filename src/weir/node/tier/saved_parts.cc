@@ -6,6 +6,7 @@
 #include "weir/chain/topic_log.h"
 #include "weir/client/admin_groups.h"
 #include "weir/client/consumer.h"
+#include "weir/coordinator/held_offsets.h"
 #include "weir/engine/topic_names.h"
 #include "weir/node/tier/saved_sql.h"
 #include "weir/registry/records.h"
@@ -71,7 +72,8 @@ Task<Result<tier::GroupOffsets>> SavedPartReader::groups(client::Patience patien
   if (!has_stable_leaders(*offsets_topic, *metadata_.image()))
     co_return fail(ErrorCode::kCoordinatorNotAvailable, "a group coordinator is unavailable or has moved");
   for (const client::ListedGroup& group : listed) {
-    if (is_sql_reader_group(group.name)) continue;  // its object publishes it again
+    // A SQL object publishes its offsets again. Until then, a group for which retention waits holds all records.
+    const bool is_sql = is_sql_reader_group(group.name);
     const bool is_share = group.type == "share";
     const Result<admin::GroupOffsets> offsets = co_await admin::read_group_offsets(&cluster_, group.name, is_share, patience);
     if (!offsets && is_share && offsets.error().code() == ErrorCode::kUnsupportedVersion) continue;  // they are disabled
@@ -79,9 +81,10 @@ Task<Result<tier::GroupOffsets>> SavedPartReader::groups(client::Patience patien
     if (!offsets) co_return fail(offsets.error());
     for (const auto& [key, committed] : offsets->committed) {
       const metadata::Topic* const topic = image->topic(key.topic);
-      if (topic != nullptr && committed.offset >= Offset(0))
+      if (topic != nullptr && committed.offset >= Offset(0) &&
+          (!is_sql || coordinator::is_held_offset(*image, key.topic, group.name)))
         (is_share ? saved.share : saved.committed)[group.name].push_back(
-            {topic->id, key.index, committed.offset, committed.metadata});
+            {topic->id, key.index, is_sql ? Offset(0) : committed.offset, committed.metadata});
     }
     co_await runtime::yield(cluster_.environment().executor);  // a local coordinator responds without suspending
   }
