@@ -165,6 +165,8 @@ class Verdict:
         counts = self.pipeline.output(self.weir, name)
         self.test.assertEqual({n: counts[n] for n in new if counts[n] != 1}, {}, f"new orders in {name}")
         repeated, may_repeat = {n for n in self.old if counts[n] > 1}, self.listed(name, "may_repeat")
+        if any(one["effect"] == "may_repeat" and "topic" not in one for one in self.effects(name)):
+            may_repeat |= in_doubt  # an alert also lists, without a range, the messages that it was sending
         self.test.assertLessEqual(repeated, may_repeat, f"{name} has repeated orders that are not listed")
         self.test.assertLessEqual(may_repeat | self.listed(name, "includes_lost"), in_doubt, f"a range of {name} is too wide")
         if name in CONNECTOR_SINKS:

@@ -42,7 +42,11 @@
     ...listed(
       'Group',
       'groups',
-      live.rows(kLists.groups)?.map(({ name }) => name),
+      // The group of a view, sink or alert would only repeat that object.
+      live
+        .rows(kLists.groups)
+        ?.map(({ name }) => name)
+        .filter((name) => !String(name).startsWith('weir-sql.')),
     ),
     ...(nodes.value?.nodes ?? []).map(({ id, host }) => ({
       kind: 'Node',
