@@ -151,6 +151,9 @@ class CallTest(EndpointTest):
             ("WITH (acess = 'public') AS SELECT 1", "no option"),
             ("WITH (signature = 'github', secret = 'x') AS INSERT INTO clicks VALUES (1)", "reference to its secret"),
             ("AS SELECT pg_sleep(1)", "pg_sleep"),
+            ("(t text FROM FIELD 'access_token') AS INSERT INTO clicks VALUES (1, :t)", "the caller's token"),
+            ("(t text FROM HEADER 'Authorization') AS INSERT INTO clicks VALUES (1, :t)", "the caller's token"),
+            ("(x int) AS SELECT 1 WHERE 1 IN (" + ":x," * 10000 + ":x)", "at most 10000 uses of parameters"),
         ]:
             with self.assertRaisesRegex(Failure, message):
                 self.node.query(f"CREATE ENDPOINT wrong {definition}")
@@ -180,28 +183,62 @@ class CallTest(EndpointTest):
         self.assertEqual(self.call("/best_sellers"), UNAVAILABLE)
 
     def test_callers_stay_apart(self):
-        """Fails if a token is stored, if an error reveals another's row, or if a changed table redirects or exposes a column."""
+        """Fails if a token is stored, if a caller can replace another's row, or if a changed table redirects or exposes a column."""
         self.start(
             "CREATE TABLE notes (id int PRIMARY KEY, who text, n int);"
             "CREATE ENDPOINT raw (doc text FROM BODY) AS INSERT INTO notes VALUES (9, :doc);"
-            "CREATE ENDPOINT probe (id int, me text FROM CLAIM 'sub') AS"
-            " SELECT n FROM notes WHERE (id) = (:id) AND 1 / n >= 0 AND ((who) = (:me));"
-            "CREATE ENDPOINT number (me numeric(10,0) FROM CLAIM 'sub') AS SELECT :me AS me"
+            "CREATE ENDPOINT number (me numeric(10,0) FROM CLAIM 'sub') AS SELECT :me AS me;"
+            "CREATE ENDPOINT decimal (me numeric FROM CLAIM 'sub') AS SELECT :me AS me"
         )
         add = "CREATE OR REPLACE ENDPOINT add (id int, me text FROM CLAIM 'sub') AS INSERT INTO notes VALUES (:id, :me, 0)"
-        for unsafe in (add, add.replace("id int", "id int FROM HEADER 'x-id'")):
+        selecting = add.replace("VALUES (:id, :me, 0)", "SELECT n, :me, 0 FROM generate_series(1, :id) n")
+        joined = add.replace("(:id,", "((:me || :id)::int,")
+        for unsafe in (add, add.replace("id int", "id int FROM HEADER 'x-id'"), selecting, joined):
             with self.assertRaisesRegex(Failure, "could replace the rows of other callers"):
                 self.node.query(unsafe)
         self.assertNotIn("WARNING", self.node.psql(add + " ON CONFLICT DO NOTHING RETURNING *").stderr)
         self.assertEqual(self.call("/raw", {"access_token": self.listener.issuer.token("bob")})[0], 401)
         self.rows("/add", {"id": 1}, "bob")
-        for _ in range(3):
-            self.assertEqual([self.call("/probe?id=1", user=user)[0] for user in ("ann", "bob")], [200, 400])
+        self.assertEqual([self.call("/decimal", user=user)[0] for user in ("7", "7.5", "7.0", "70")], [200, 200, 403, 200])
         self.assertEqual([self.call("/number", user=user)[0] for user in ("7", "007", "7.4")], [200, 403, 403])
         with self.assertRaisesRegex(Failure, 'would insert into column "other" instead of "who"'):
             self.node.query("CREATE OR REPLACE TABLE notes (id int PRIMARY KEY, other text, n int, who text)")
+        with self.assertRaisesRegex(Failure, 'endpoint "add" would also return column "secret"'):
+            self.node.query("CREATE OR REPLACE TABLE notes (id int PRIMARY KEY, who text, n int, secret text)")
         self.node.query("ALTER TABLE notes ADD COLUMN private text DEFAULT 'x'", "ALTER TABLE notes RENAME COLUMN n TO m")
         self.assertEqual(self.rows("/add", {"id": 2}, "ann"), [{"id": 2, "who": "ann", "n": 0}])
+
+    def test_errors_reveal_no_other_rows(self):
+        """Fails if a condition that divides by zero for Bob's row is evaluated for Ann."""
+        self.start(
+            "CREATE TABLE notes (id int PRIMARY KEY, who text, n int); INSERT INTO notes VALUES (1, 'bob', 1);"
+            "CREATE TABLE users (name text PRIMARY KEY); INSERT INTO users VALUES ('ann'), ('bob');"
+            "CREATE TABLE own (who text, id int, PRIMARY KEY (who, id))"
+        )
+        fails = "SELECT n FROM notes WHERE 1 / (n - :id) >= 0"
+        for statement in (
+            "SELECT n FROM notes WHERE (id) = (:id) AND 1 / (n - 1) >= 0 AND ((who) = (:me))",
+            f"{fails} AND (who = :me OR who = 'all')",
+            f"{fails} AND (n > 0 AND(who = :me OR id = -:id))",
+            f"{fails} AND who IN (SELECT name FROM users WHERE name = :me)",
+            f"{fails} AND EXISTS (SELECT FROM users WHERE name = who AND name = :me)",
+            f"{fails} AND who = :me UNION ALL SELECT 1",
+            f"WITH mine AS ({fails} -- a comment\n AND who = :me) SELECT * FROM mine",
+            f"INSERT INTO own SELECT :me, n FROM ({fails} AND who = :me) mine",
+            "INSERT INTO notes VALUES (1) ON CONFLICT (id) DO UPDATE SET n = 2 WHERE 1 / (notes.n - :id) > 0 AND notes.who = :me",
+        ):
+            self.node.query(f"CREATE OR REPLACE ENDPOINT probe (id int, me text FROM CLAIM 'sub') AS {statement}")
+            body = {} if statement.startswith("INSERT") else None
+            with self.subTest(statement):
+                self.assertEqual([self.call("/probe?id=1", body, user)[0] for user in ("ann", "bob") * 2], [200, 400] * 2)
+
+    def test_no_insert_on_hold(self):
+        """Fails if a cluster that is handing over to its standby acknowledges a row."""
+        self.start()
+        self.node.command("config", "set", "broker", "", "weir.sql.hold=true")
+        self.eventually(lambda: self.call("/viewed", {"product": "hat"}, 1), UNAVAILABLE)
+        self.node.command("config", "set", "broker", "", "weir.sql.hold=false")
+        self.eventually(lambda: self.call("/viewed", {"product": "hat"}, 1)[0], 200)
 
     def test_copy_in_a_schema(self):
         """Fails if the endpoints of a developer's copy write to the real table, or replace the real endpoints."""

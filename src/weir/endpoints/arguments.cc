@@ -84,7 +84,8 @@ bool has_canonical_numbers(const JsonValue& claim, const columnar::Type& type) {
     return std::ranges::all_of(claim.items, [&](const JsonValue& item) { return has_canonical_numbers(item, scalar); });
   if (claim.kind == JsonValue::Kind::kNumber && !columnar::is_integer(scalar.kind)) return true;
   const std::optional<columnar::Value> value = value_of_text(claim.text, scalar);
-  return value && columnar::text_of(*value) == claim.text;
+  const bool keeps_zeros = scalar.kind == TypeKind::kNumeric && claim.text.contains('.') && claim.text.ends_with('0');
+  return value && !keeps_zeros && columnar::text_of(*value) == claim.text;
 }
 
 Result<columnar::Value> claim_argument(const Parameter& parameter, const JsonValue* claims) {
@@ -158,7 +159,7 @@ Result<std::vector<columnar::Value>> arguments_of(const sql::Endpoint& endpoint,
   // With FROM FIELD, the sender decides which fields the body has.
   if (!has(ParameterSource::kField)) {
     for (SentField& field : of_body) {
-      if (claims == nullptr || field.name != kTokenField) named.push_back(std::move(field));
+      if (claims == nullptr || field.name != sql::kTokenField) named.push_back(std::move(field));
     }
   }
   WEIR_CHECK(check_field_names(endpoint, named));

@@ -12,9 +12,6 @@
 
 namespace weir::endpoints {
 
-// The field of a body that may have the token, for senders that cannot set a header (RFC 6750, section 2.2).
-inline constexpr std::string_view kTokenField = "access_token";
-
 // `claims` is null without a token.
 Result<std::vector<columnar::Value>> arguments_of(const sql::Endpoint& endpoint, const http::Request& request,
                                                   const codec::JsonValue* claims);

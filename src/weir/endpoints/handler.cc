@@ -37,7 +37,7 @@ std::string bearer_token_of(const http::Request& request) {
 std::string token_in_body(const http::Request& request) {
   const Result<SentFields> fields = body_fields(request);
   if (!fields) return "";
-  const auto found = std::ranges::find(*fields, kTokenField, &SentField::name);
+  const auto found = std::ranges::find(*fields, sql::kTokenField, &SentField::name);
   return found == fields->end() || found->value.text.size() > http::Server::kHeaderBytesMax ? "" : found->value.text;
 }
 

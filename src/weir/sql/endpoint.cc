@@ -27,7 +27,8 @@ std::vector<columnar::Type> Endpoint::parameter_types() const {
   return types;
 }
 
-Result<void> check_inserted_columns(const Catalog& before, const Catalog& after) {
+Result<void> check_endpoint_columns(const Catalog& before, const Catalog& after,
+                                    const std::set<std::string, std::less<>>& defined) {
   for (const auto& [name, object] : after.all()) {
     const ObjectPtr old = object->endpoint == nullptr ? nullptr : before.find(name);
     if (old == nullptr || old->endpoint == nullptr || old->text != object->text) continue;
@@ -39,6 +40,12 @@ Result<void> check_inserted_columns(const Catalog& before, const Catalog& after)
       return fail(SqlState::kDependentObjectsStillExist,
                   fmt::format("endpoint \"{}\" would insert into column \"{}\" instead of \"{}\"; list the columns in its INSERT",
                               name, to[i], from[i]));
+    }
+    for (const columnar::Field& column : object->endpoint->columns.fields) {
+      if (defined.contains(name) || old->endpoint->columns.find(column.name)) continue;
+      return fail(
+          SqlState::kDependentObjectsStillExist,
+          fmt::format("endpoint \"{}\" would also return column \"{}\"; list its columns instead of *", name, column.name));
     }
   }
   return {};

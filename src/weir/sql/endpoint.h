@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -14,6 +15,9 @@
 #include "weir/sql/prepare.h"
 
 namespace weir::sql {
+
+// The field of a body that may have the token, for senders that cannot set a header (RFC 6750, section 2.2).
+inline constexpr std::string_view kTokenField = "access_token";
 
 struct WebhookSignature {
   enum class Scheme : uint8_t { kGitHub, kStripe, kStandardWebhooks, kSlack, kHmacSha256 };
@@ -71,8 +75,10 @@ struct Endpoint {
   uint64_t burst = 5000;
 };
 
-// Fails if an INSERT endpoint has the same statement in both catalogs, but its values would go to other columns.
-Result<void> check_inserted_columns(const Catalog& before, const Catalog& after);
+// Fails if an endpoint would insert its values into other columns than before, or return new ones, although its statement is the
+// same. The latter is allowed for the endpoints in `defined`.
+Result<void> check_endpoint_columns(const Catalog& before, const Catalog& after,
+                                    const std::set<std::string, std::less<>>& defined);
 
 // Null for INSERT ... VALUES.
 inline const SelectStatement* query_of(const CreateEndpointStatement& endpoint) {

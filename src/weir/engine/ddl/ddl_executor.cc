@@ -47,7 +47,7 @@ constexpr Duration kOwnerCheck = 1s;
 constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
-constexpr std::string_view kMovedColumns = "an endpoint would insert into other columns than before; list them in its INSERT";
+constexpr std::string_view kMovedColumns = "an endpoint would insert or return other columns; list them in its statement";
 
 // Ten random hexadecimal digits, or 0 if no statement creates an alert.
 uint64_t new_message_tag(const std::vector<sql::Prepared>& prepared, runtime::Environment& env) {
@@ -292,7 +292,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
     WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, plan->changes, *input->load));
     WEIR_CO_CHECK(co_await check_written_topics(&context_, &store_.objects(), &plan->next, &*input->load));
   }
-  if (const Result<void> kept = sql::check_inserted_columns(store_.objects().catalog, plan->next.catalog); !kept)
+  if (const Result<void> kept = sql::check_endpoint_columns(store_.objects().catalog, plan->next.catalog, defined); !kept)
     co_return fail(privileges_.is_restricted(*caller) ? Error(kept.error().sql_state(), std::string(kMovedColumns))
                                                       : kept.error());
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects(), context_.options.sender.console_url));

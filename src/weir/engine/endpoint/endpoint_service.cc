@@ -55,12 +55,20 @@ Task<Result<void>> EndpointService::check_owner(const auth::Caller* owner, Uuid 
   co_return co_await privileges_.require(owner, job_privileges(*object, store_.objects().catalog));
 }
 
+Task<void> EndpointService::refresh_catalog() {
+  runtime::Executor& executor = context_.env.executor;
+  const MonoTime asked_at = executor.now();
+  const Result<void> acquired = co_await refresh_turn_.acquire(executor);
+  if (!acquired) co_return;
+  const runtime::HeldPermit held(refresh_turn_);
+  if (refreshed_at_ > asked_at) co_return;
+  (void)co_await runtime::sleep_until(executor, refreshed_at_ + kUnknownEndpointRefreshInterval);
+  refreshed_at_ = executor.now();
+  co_await deployment_->refresh();
+}
+
 Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name) {
-  const MonoTime now = context_.env.executor.now();
-  if (store_.objects().entry(name) == nullptr && now >= next_refresh_) {
-    next_refresh_ = now + kUnknownEndpointRefreshInterval;
-    co_await deployment_->refresh();
-  }
+  if (store_.objects().entry(name) == nullptr) co_await refresh_catalog();
   const ObjectEntry* const entry = store_.objects().entry(name);
   if (entry == nullptr || entry->kind != sql::ObjectKind::kEndpoint) co_return fail(ErrorCode::kNotFound);
   const sql::ObjectPtr object = store_.objects().catalog.find(name);
@@ -69,6 +77,9 @@ Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name) {
     co_return fail(ErrorCode::kUnavailable,
                    invalid == store_.objects().invalid.end() ? "it is invalid" : "cannot load " + invalid->second.message());
   }
+  // After a switch to the standby, an acknowledged row would be lost.
+  if (object->endpoint->is_insert && !store_.hold_reason().empty())
+    co_return fail(ErrorCode::kUnavailable, std::string(store_.hold_reason()));
   const auto served = std::make_shared<ServedEndpoint>(ServedEndpoint{.name = name, .definition = object->endpoint});
   served->owner = entry->owner.empty() ? internal_caller() : caller_of({entry->owner, entry->host, entry->user});
   served->version = privileges_.version(served->owner);

@@ -29,6 +29,8 @@ class EndpointService final : public EndpointAccess {
   Task<std::vector<uint64_t>> changed(Duration within) override;
 
  private:
+  // Returns after a read of the shared catalog that began after the call. Concurrent callers share one.
+  Task<void> refresh_catalog();
   Task<Result<void>> check_owner(const auth::Caller* owner, Uuid user, sql::ObjectPtr object);
   Task<Result<std::vector<StatementResult>>> select(const ServedEndpoint* endpoint, std::string text, RequestPtr request);
   void observe_inputs(EndpointWatch& watch);
@@ -40,7 +42,8 @@ class EndpointService final : public EndpointAccess {
   const CurrentReads deployment_;
   QueryService& queries_;
   const ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
-  MonoTime next_refresh_ = {};
+  runtime::Semaphore refresh_turn_{1};
+  MonoTime refreshed_at_ = {};  // when the last refresh began
   MarkedSubscribers marked_;
   std::map<const sql::Endpoint*, EndpointWatch> watches_;
   std::map<uint64_t, const sql::Endpoint*> subscribers_;

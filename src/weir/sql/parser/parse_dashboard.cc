@@ -170,7 +170,7 @@ Result<SelectStatement> parse_dashboard_query(TokenStream& in, const std::vector
 
 Result<ExprPtr> parse_variable_reference(TokenStream& in, const ParseState& state) {
   const Span begin = in.take().at;
-  const bool is_parameter = state.references != nullptr;
+  const bool is_parameter = state.endpoint != nullptr;
   WEIR_TRY(const Identifier name, in.expect_name(is_parameter ? "a parameter name" : "a variable name"));
   const auto variable = std::ranges::find(*state.variables, name.text, &VariableBinding::name);
   if (variable == state.variables->end())
@@ -178,7 +178,7 @@ Result<ExprPtr> parse_variable_reference(TokenStream& in, const ParseState& stat
                               fmt::format("{} \"{}\" does not exist", is_parameter ? "parameter" : "variable", name.text),
                               is_parameter ? fmt::format("declare it after the endpoint's name: ({} text)", in.text().at(name.at))
                                            : fmt::format("declare it before its first use: VARIABLE {}", in.text().at(name.at)));
-  if (is_parameter) state.references->push_back({name.text, in.since(begin)});
+  if (is_parameter) state.endpoint->references.push_back({name.text, in.since(begin)});
   ExprPtr value = make_expr(is_parameter      ? Expr::Kind::kParameter
                             : variable->value ? Expr::Kind::kString
                                               : Expr::Kind::kNull,

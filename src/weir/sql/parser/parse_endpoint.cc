@@ -10,6 +10,7 @@ namespace weir::sql {
 namespace {
 
 constexpr size_t kEndpointParametersMax = 100;
+constexpr size_t kEndpointReferencesMax = 10'000;  // likewise for chains of AND
 
 Result<void> parse_parameter_source(TokenStream& in, ParameterDeclaration& parameter) {
   if (in.take_words("body")) {
@@ -78,12 +79,16 @@ Result<CreateEndpointStatement> parse_create_endpoint(TokenStream& in, ParseStat
   const Span begin = in.peek().at;
   const size_t earlier_topics = state.topics->size();
   state.variables = &variables;
-  state.references = &endpoint.references;
+  state.endpoint = &endpoint;
   Result<Statement> body = is_insert ? parse_insert(in, state) : parse_ad_hoc_query(in, state);
   state.variables = nullptr;
-  state.references = nullptr;
+  state.endpoint = nullptr;
   if (!body) return fail(body.error());
   endpoint.body_at = in.since(begin);
+  if (std::max(endpoint.references.size(), endpoint.conjunctions.size()) > kEndpointReferencesMax)
+    return in.text().error_at(
+        begin, SqlState::kProgramLimitExceeded,
+        fmt::format("endpoints can have at most {0} uses of parameters and {0} chains of AND", kEndpointReferencesMax));
   if (state.topics->size() > earlier_topics)
     return in.text().error_at(begin, SqlState::kFeatureNotSupported, "an endpoint cannot name a topic",
                               "read a materialized view, or insert into a table");

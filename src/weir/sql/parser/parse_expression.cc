@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/base/work_scope.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/precedence.h"
@@ -118,7 +119,20 @@ Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr val
   return finish_expr(in, std::move(expr));
 }
 
-Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Level level) {
+// See Conjunct::is_plain.
+bool is_plain_condition(const Expr& expr) {
+  using enum Expr::Kind;
+  constexpr std::string_view kComparisons[] = {"=", "<>", "!=", "<", "<=", ">", ">="};
+  constexpr Expr::Kind kPlainKinds[] = {kName, kNull, kBoolean, kNumber, kString, kAnd, kOr, kNot, kIs, kDistinct, kBetween, kIn};
+  if (expr.kind == kCast) return expr.operands.front()->kind == kParameter || expr.operands.front()->kind == kString;
+  const bool is_plain = expr.kind == kInfix ? is_among(kComparisons, expr.words.front().text) : is_among(kPlainKinds, expr.kind);
+  return is_plain && std::ranges::all_of(expr.operands, [](const ExprPtr& operand) { return is_plain_condition(*operand); });
+}
+
+// `left_at` includes the parentheses of `left`.
+Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Span left_at, Level level) {
+  std::vector<Conjunct> conjuncts;
+  if (level == kAndLevel && state.endpoint != nullptr) conjuncts.push_back({left_at, is_plain_condition(*left)});
   ExprPtr expr = make_expr(level == kOrLevel    ? Expr::Kind::kOr
                            : level == kAndLevel ? Expr::Kind::kAnd
                                                 : Expr::Kind::kInfix,
@@ -138,9 +152,12 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Le
       return parse_quantified(in, state, std::move(expr->operands[0]), word);
     }
     if (level > kAndLevel) expr->words.push_back(std::move(word));
+    const Span begin = in.peek().at;
     WEIR_TRY(ExprPtr right, parse_expression(in, state, above(level)));
+    if (!conjuncts.empty()) conjuncts.push_back({in.since(begin), is_plain_condition(*right)});
     expr->operands.push_back(std::move(right));
   } while (level != kCompareLevel && level_of(in.peek(), in.peek(1)) == level);
+  if (!conjuncts.empty()) state.endpoint->conjunctions.push_back(std::move(conjuncts));
   if (level == kCompareLevel && level_of(in.peek(), in.peek(1)) == level) {
     const Expr& right = *expr->operands.back();
     const auto is_and = [](const Identifier& word) { return word.text == "&&"; };
@@ -153,13 +170,13 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Le
 }
 
 // Parses the operators of `level` that follow `left`.
-Result<ExprPtr> parse_operator_tail(TokenStream& in, ParseState& state, ExprPtr left, Level level) {
+Result<ExprPtr> parse_operator_tail(TokenStream& in, ParseState& state, ExprPtr left, Span left_at, Level level) {
   if (level == kIsLevel) return parse_is_test(in, state, std::move(left));
   if (level == kRangeLevel) {
     const bool is_negated = in.take_words("not");
     return parse_range_predicate(in, state, std::move(left), is_negated);
   }
-  return parse_infix(in, state, std::move(left), level);
+  return parse_infix(in, state, std::move(left), left_at, level);
 }
 
 }  // namespace
@@ -215,11 +232,12 @@ Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_l
                        "compute the inner part in a view");
   }
   ++state.depth;
+  const Span begin = in.peek().at;
   Result<ExprPtr> left = parse_operand(in, state);
   while (left) {
     const Level level = level_of(in.peek(), in.peek(1));
     if (level == kNoLevel || level < min_level) break;
-    left = parse_operator_tail(in, state, std::move(*left), level);
+    left = parse_operator_tail(in, state, std::move(*left), in.since(begin), level);
     if (left && in.is_at_symbol("::")) left = parse_suffixes(in, state, std::move(*left));  // a IN (1)::text is (a IN (1))::text
   }
   --state.depth;

@@ -406,7 +406,7 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
     return in.error_at(here, known->state, known->summary, known->hint);
   if (here.kind == TokenKind::kParameter && !in.text().arguments().empty()) return parse_argument_reference(in);
   if (here.kind == TokenKind::kParameter) {
-    if (in.text().parameters() == nullptr || state.references != nullptr)
+    if (in.text().parameters() == nullptr || state.endpoint != nullptr)
       return in.error_at(here, SqlState::kUndefinedParameter, "parameters are not allowed in this statement",
                          "use a literal value");
     ExprPtr expr = make_expr(Expr::Kind::kParameter, here.at);

@@ -1,6 +1,7 @@
 // Binds CREATE ENDPOINT: its parameters, its statement, and the rows that its result depends on.
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <set>
@@ -8,7 +9,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
+#include "weir/base/is_among.h"
+#include "weir/base/text.h"
 #include "weir/columnar/expression/clock_literal.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/parameter.h"
@@ -47,44 +49,63 @@ Result<Endpoint::Parameter> bind_endpoint_parameter(const SourceText& text, cons
   return parameter;
 }
 
-// Whether `part` of the statement refers to a parameter from this source.
-bool refers_to_source(const CreateEndpointStatement& statement, Span part, ParameterSource source) {
-  return std::ranges::any_of(statement.references, [&](const Identifier& reference) {
-    return reference.at.begin >= part.begin && reference.at.end <= part.end &&
-           std::ranges::any_of(statement.parameters, [&](const ParameterDeclaration& one) {
-             return one.name.text == reference.text && one.source == source;
-           });
-  });
+bool receives_token(const ParameterDeclaration& declared) {
+  if (declared.source == ParameterSource::kHeader) return equals_ignore_case(declared.source_name.text, "authorization");
+  return declared.source == ParameterSource::kField && declared.source_name.text == kTokenField;
 }
 
-// The comparisons with claims that follow another condition in WHERE. They are evaluated first, because a failure of that
-// condition for the row of another caller would reveal something about the row.
-std::vector<Span> late_claim_conditions(const CreateEndpointStatement& statement, const Expr& where) {
-  std::vector<Span> late;
-  bool follows_other = false;
-  for (size_t i = 0; where.kind == Expr::Kind::kAnd && i < where.operands.size(); ++i) {
-    const Expr& one = *where.operands[i];
-    const bool is_comparison = (one.kind == Expr::Kind::kInfix && one.words.front().text == "=") ||
-                               one.kind == Expr::Kind::kQuantified || one.kind == Expr::Kind::kIn;
-    const bool is_on_claim = is_comparison && refers_to_source(statement, one.at, ParameterSource::kClaim) &&
-                             !refers_to_source(statement, one.at, ParameterSource::kRequest);
-    if (is_on_claim && follows_other) late.push_back(one.at);
-    follows_other = follows_other || !is_on_claim;
+// Where the values in a part of the statement come from.
+struct ValueSources {
+  bool has_claim = false;
+  bool has_request = false;  // anything that the caller chooses
+};
+
+ValueSources sources_in(const CreateEndpointStatement& statement, Span part) {
+  ValueSources sources;
+  for (const Identifier& reference : statement.references) {
+    if (reference.at.begin < part.begin || reference.at.end > part.end) continue;
+    const auto is_named = [&](const ParameterDeclaration& one) { return one.name.text == reference.text; };
+    const bool is_claim = std::ranges::find_if(statement.parameters, is_named)->source == ParameterSource::kClaim;
+    (is_claim ? sources.has_claim : sources.has_request) = true;
   }
-  return late;
+  return sources;
 }
 
-// The span of an expression omits the opening parentheses of its first operand. `tokens` are those of the text from `offset` on.
-Span with_opening_parentheses(Span span, const std::vector<Token>& tokens, uint32_t offset) {
-  const auto first = std::ranges::find_if(tokens, [&](const Token& token) { return offset + token.at.begin >= span.begin; });
-  int depth = 0;
-  int missing = 0;
-  for (auto token = first; token != tokens.end() && offset + token->at.begin < span.end; ++token) {
-    if (token->is_symbol("(")) ++depth;
-    if (token->is_symbol(")")) missing = std::max(missing, -(--depth));
+// Puts the operands of an AND that have claims before the others, because the failure of a condition for the row of another
+// caller would reveal something about that row. Leading plain conditions stay, because they may guard a later one.
+std::vector<Conjunct> with_claims_first(const CreateEndpointStatement& statement, const std::vector<Conjunct>& operands) {
+  enum Rank : uint8_t { kLeading, kOnlyClaims, kClaimsAndRequest, kOther, kRanks };
+  std::array<std::vector<Conjunct>, kRanks> ranked;
+  bool is_leading = true;
+  for (const Conjunct& one : operands) {
+    const ValueSources sources = sources_in(statement, one.at);
+    is_leading = is_leading && one.is_plain;
+    const Rank rank = sources.has_request ? kClaimsAndRequest : kOnlyClaims;
+    ranked[is_leading ? kLeading : sources.has_claim ? rank : kOther].push_back(one);
   }
-  WEIR_ASSERT(missing <= first - tokens.begin(), missing);
-  return {offset + (first - missing)->at.begin, span.end};
+  std::vector<Conjunct> ordered;
+  for (const std::vector<Conjunct>& some : ranked) ordered.insert(ordered.end(), some.begin(), some.end());
+  return ordered;
+}
+
+// Returns `whole` in parts, with the operands of each AND in the order of with_claims_first().
+std::vector<Span> ordered_parts_of(const CreateEndpointStatement& statement, Span whole) {
+  std::map<uint32_t, const std::vector<Conjunct>*> inner;  // by position; an inner AND begins after a parenthesis or a keyword
+  for (const std::vector<Conjunct>& operands : statement.conjunctions) {
+    if (operands.front().at.begin >= whole.begin && operands.back().at.end <= whole.end)
+      inner[operands.front().at.begin] = &operands;
+  }
+  std::vector<Span> parts;
+  for (const auto& [begin, written] : inner) {
+    if (begin < whole.begin) continue;  // it is part of an operand
+    const std::vector<Conjunct> ordered = with_claims_first(statement, *written);
+    for (size_t i = 0; i < ordered.size(); ++i) {
+      parts.push_back({std::exchange(whole.begin, (*written)[i].at.end), (*written)[i].at.begin});
+      std::ranges::copy(ordered_parts_of(statement, ordered[i].at), std::back_inserter(parts));
+    }
+  }
+  parts.push_back(whole);
+  return parts;
 }
 
 // Splits the body at its references to parameters.
@@ -101,7 +122,7 @@ Result<void> set_endpoint_pieces(const SourceText& text, const CreateEndpointSta
     if (token.is_word("limit") || token.is_word("offset") || token.is_word("fetch")) is_in_limit.back() = true;
     if (is_in_limit.back() && token.is_symbol(":")) limits.insert(body.begin + token.at.begin);
   }
-  const auto append = [&](Span part) {
+  for (Span part : ordered_parts_of(statement, body)) {
     for (auto at = references.lower_bound(part.begin); at != references.end() && at->first < part.end; ++at) {
       const auto parameter = std::ranges::find(endpoint.parameters, at->second->text, &Endpoint::Parameter::name);
       endpoint.pieces.push_back({std::exchange(endpoint.last_piece, "").append(text.at({part.begin, at->first})),
@@ -109,20 +130,8 @@ Result<void> set_endpoint_pieces(const SourceText& text, const CreateEndpointSta
                                  limits.contains(at->first) && columnar::is_integer(parameter->type.kind)});
       part.begin = at->second->at.end;
     }
-    endpoint.last_piece += text.at(part);
-  };
-  const SelectStatement* const select = query_of(statement);
-  const Expr* const where = select == nullptr ? nullptr : select->query.where.get();
-  const std::vector<Span> late = where == nullptr ? std::vector<Span>() : late_claim_conditions(statement, *where);
-  const uint32_t split =
-      where == nullptr || late.empty() ? body.end : with_opening_parentheses(where->at, tokens, body.begin).begin;
-  append({body.begin, split});
-  for (const Span condition : late) {
-    endpoint.last_piece += " (";
-    append(with_opening_parentheses(condition, tokens, body.begin));
-    endpoint.last_piece += ") AND ";
+    endpoint.last_piece.append(text.at(part)).push_back(' ');
   }
-  append({split, body.end});
   // Without its colon, "shopper = shopper" would show every caller all rows.
   for (size_t i = 0; i < statement.parameters.size(); ++i) {
     const Identifier& name = statement.parameters[i].name;
@@ -222,6 +231,29 @@ Result<void> set_endpoint_columns(const SourceText& text, Span at, Endpoint& end
   return {};
 }
 
+// Whether a column of the key comes from a claim alone, or none from the request. `key` has positions in `row`.
+bool has_key_of_caller(const CreateEndpointStatement& statement, const std::vector<ExprPtr>& row,
+                       const std::vector<size_t>& key) {
+  bool has_request = false;
+  for (const size_t place : key) {
+    if (place >= row.size() || row[place] == nullptr) continue;
+    const ValueSources sources = sources_in(statement, row[place]->at);
+    if (sources.has_claim && !sources.has_request) return true;
+    has_request = has_request || sources.has_request;
+  }
+  return !has_request;
+}
+
+// Any other item than the claim itself may depend on the request, through FROM or WHERE.
+bool selects_claim_as_key(const CreateEndpointStatement& statement, const Select& query, const std::vector<size_t>& key) {
+  for (size_t place = 0; place < query.items.size() && query.items[place].value->kind != Expr::Kind::kStar; ++place) {
+    const Expr& item = *query.items[place].value;
+    const bool is_parameter = item.kind == Expr::Kind::kCast && item.operands.front()->kind == Expr::Kind::kParameter;
+    if (is_parameter && is_among(key, place) && sources_in(statement, item.at).has_claim) return true;
+  }
+  return false;
+}
+
 // Sets Endpoint::positional_columns. Fails if a caller could replace the rows of others, unless ON CONFLICT says so.
 Result<void> analyze_endpoint_insert(const SourceText& text, const CreateEndpointStatement& statement, const InsertRows& rows,
                                      Endpoint& endpoint) {
@@ -234,23 +266,18 @@ Result<void> analyze_endpoint_insert(const SourceText& text, const CreateEndpoin
     for (size_t i = 0; i < table.table->required.size(); ++i) columns.push_back(table.plan->schema->fields[i].name);
     endpoint.positional_columns = columns;
   }
-  const bool replaces = rows.on_conflict == nullptr;
-  if (!replaces || !refers_to_source(statement, statement.body_at, ParameterSource::kClaim)) return {};
-  for (const std::vector<ExprPtr>& row : insert.rows) {
-    const auto has_key_from = [&](ParameterSource source) {
-      return std::ranges::any_of(table.key, [&](size_t key) {
-        const std::string& name = table.plan->schema->fields[key].name;
-        const auto place = static_cast<size_t>(std::ranges::find(columns, name) - columns.begin());
-        return place < row.size() && row[place] != nullptr && refers_to_source(statement, row[place]->at, source);
-      });
-    };
-    using enum ParameterSource;
-    if (has_key_from(kClaim) || !std::ranges::any_of(std::array{kRequest, kField, kHeader, kBody}, has_key_from)) continue;
-    return text.error_at(statement.body_at, SqlState::kInvalidObjectDefinition,
-                         fmt::format("a caller could replace the rows of other callers in \"{}\"", table.name),
-                         "add the claim to the primary key, or say with ON CONFLICT what happens to an existing row");
-  }
-  return {};
+  const ValueSources used = sources_in(statement, statement.body_at);
+  if (rows.on_conflict != nullptr || !used.has_claim || !used.has_request || !table.has_key) return {};
+  std::vector<size_t> key;
+  key.reserve(table.key.size());
+  for (const size_t column : table.key)
+    key.push_back(static_cast<size_t>(std::ranges::find(columns, table.plan->schema->fields[column].name) - columns.begin()));
+  const auto is_safe = [&](const std::vector<ExprPtr>& row) { return has_key_of_caller(statement, row, key); };
+  if (insert.query ? selects_claim_as_key(statement, insert.query->query, key) : std::ranges::all_of(insert.rows, is_safe))
+    return {};
+  return text.error_at(statement.body_at, SqlState::kInvalidObjectDefinition,
+                       fmt::format("a caller could replace the rows of other callers in \"{}\"", table.name),
+                       "make the claim a column of the primary key, or say with ON CONFLICT what happens to an existing row");
 }
 
 // Checks the body as a client's Describe would.
@@ -291,6 +318,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateEnd
     WEIR_TRY(endpoint.parameters.emplace_back(), bind_endpoint_parameter(context.text, declared, endpoint.is_insert));
   }
   WEIR_CHECK(bind_endpoint_options(context.text, statement.options, endpoint));
+  for (const ParameterDeclaration& declared : statement.parameters) {
+    if (endpoint.access == Endpoint::Access::kToken && receives_token(declared))
+      return context.text.error_at(declared.name.at, SqlState::kInvalidObjectDefinition,
+                                   "a parameter cannot receive the caller's token", "use FROM CLAIM for the values in it");
+  }
   WEIR_CHECK(set_endpoint_pieces(context.text, statement, endpoint));
   const columnar::LiteralClock clock(kDashboardCheckTimeUs);
   WEIR_TRY(endpoint.statement, check_endpoint_body(context, statement, endpoint.parameter_types()));
