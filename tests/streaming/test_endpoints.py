@@ -152,6 +152,7 @@ class CallTest(EndpointTest):
             ("WITH (signature = 'github', secret = 'x') AS INSERT INTO clicks VALUES (1)", "reference to its secret"),
             ("AS SELECT pg_sleep(1)", "pg_sleep"),
             ("(t text FROM FIELD 'access_token') AS INSERT INTO clicks VALUES (1, :t)", "the caller's token"),
+            ("(access_token text) AS INSERT INTO clicks VALUES (1, :access_token)", "the caller's token"),
             ("(t text FROM HEADER 'Authorization') AS INSERT INTO clicks VALUES (1, :t)", "the caller's token"),
             ("(x int) AS SELECT 1 WHERE 1 IN (" + ":x," * 10000 + ":x)", "at most 10000 uses of parameters"),
         ]:
@@ -193,7 +194,8 @@ class CallTest(EndpointTest):
         add = "CREATE OR REPLACE ENDPOINT add (id int, me text FROM CLAIM 'sub') AS INSERT INTO notes VALUES (:id, :me, 0)"
         selecting = add.replace("VALUES (:id, :me, 0)", "SELECT n, :me, 0 FROM generate_series(1, :id) n")
         joined = add.replace("(:id,", "((:me || :id)::int,")
-        for unsafe in (add, add.replace("id int", "id int FROM HEADER 'x-id'"), selecting, joined):
+        cast = add.replace("(:id, :me, 0)", "(:me::int, :me, :id)")
+        for unsafe in (add, add.replace("id int", "id int FROM HEADER 'x-id'"), selecting, joined, cast):
             with self.assertRaisesRegex(Failure, "could replace the rows of other callers"):
                 self.node.query(unsafe)
         self.assertNotIn("WARNING", self.node.psql(add + " ON CONFLICT DO NOTHING RETURNING *").stderr)
@@ -205,6 +207,9 @@ class CallTest(EndpointTest):
             self.node.query("CREATE OR REPLACE TABLE notes (id int PRIMARY KEY, other text, n int, who text)")
         with self.assertRaisesRegex(Failure, 'endpoint "add" would also return column "secret"'):
             self.node.query("CREATE OR REPLACE TABLE notes (id int PRIMARY KEY, who text, n int, secret text)")
+        self.node.query("CREATE TABLE users (name text PRIMARY KEY); CREATE ENDPOINT whole AS SELECT to_jsonb(u) FROM users u")
+        with self.assertRaisesRegex(Failure, 'endpoint "whole" would also return column "password"'):
+            self.node.query("CREATE OR REPLACE TABLE users (name text PRIMARY KEY, password text)")
         self.node.query("ALTER TABLE notes ADD COLUMN private text DEFAULT 'x'", "ALTER TABLE notes RENAME COLUMN n TO m")
         self.assertEqual(self.rows("/add", {"id": 2}, "ann"), [{"id": 2, "who": "ann", "n": 0}])
 
@@ -223,6 +228,11 @@ class CallTest(EndpointTest):
             f"{fails} AND who IN (SELECT name FROM users WHERE name = :me)",
             f"{fails} AND EXISTS (SELECT FROM users WHERE name = who AND name = :me)",
             f"{fails} AND who = :me UNION ALL SELECT 1",
+            f"WITH me AS (SELECT name FROM users WHERE name = :me) {fails} AND who IN (SELECT name FROM me)",
+            f"{fails} AND who = :me OR 1 / (n - :id) >= 0 AND who = 'all'",
+            "SELECT n FROM notes WHERE NOT (1 / (n - :id) < 0 OR who <> :me)",
+            "INSERT INTO notes AS d VALUES (1, :me) ON CONFLICT (id) DO UPDATE SET n = 2"
+            " WHERE 1 / (d.n - :id) > 0 AND d.who = excluded.who",
             f"WITH mine AS ({fails} -- a comment\n AND who = :me) SELECT * FROM mine",
             f"INSERT INTO own SELECT :me, n FROM ({fails} AND who = :me) mine",
             "INSERT INTO notes VALUES (1) ON CONFLICT (id) DO UPDATE SET n = 2 WHERE 1 / (notes.n - :id) > 0 AND notes.who = :me",

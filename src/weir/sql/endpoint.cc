@@ -5,8 +5,30 @@
 #include <fmt/core.h>
 
 #include "weir/base/is_among.h"
+#include "weir/sql/statement_rewrite.h"
 
 namespace weir::sql {
+namespace {
+
+// Empty if there is none. A whole row, as in to_jsonb(t), can gain a column without a change of the result's own columns.
+std::string newly_returned_column(const Catalog& before, const Catalog& after, const Object& old, const Object& next) {
+  for (const columnar::Field& column : next.endpoint->columns.fields) {
+    if (!old.endpoint->columns.find(column.name)) return column.name;
+  }
+  for (const std::string& name : next.reads) {
+    const ObjectPtr from = before.find(name);
+    const ObjectPtr to = after.find(name);
+    if (next.endpoint->columns.fields.empty() || from == nullptr || to == nullptr || from->plan == nullptr || to->plan == nullptr)
+      continue;
+    for (const columnar::Field& column : to->plan->schema->fields) {
+      if (!from->plan->schema->find(column.name) && with_excluded_columns(next.text, name, {column.name}) != next.text)
+        return column.name;
+    }
+  }
+  return "";
+}
+
+}  // namespace
 
 std::string Endpoint::text_for(std::span<const columnar::Value> values) const {
   std::string text;
@@ -41,12 +63,10 @@ Result<void> check_endpoint_columns(const Catalog& before, const Catalog& after,
                   fmt::format("endpoint \"{}\" would insert into column \"{}\" instead of \"{}\"; list the columns in its INSERT",
                               name, to[i], from[i]));
     }
-    for (const columnar::Field& column : object->endpoint->columns.fields) {
-      if (defined.contains(name) || old->endpoint->columns.find(column.name)) continue;
-      return fail(
-          SqlState::kDependentObjectsStillExist,
-          fmt::format("endpoint \"{}\" would also return column \"{}\"; list its columns instead of *", name, column.name));
-    }
+    const std::string added = defined.contains(name) ? "" : newly_returned_column(before, after, *old, *object);
+    if (!added.empty())
+      return fail(SqlState::kDependentObjectsStillExist,
+                  fmt::format("endpoint \"{}\" would also return column \"{}\"; list its columns instead of *", name, added));
   }
   return {};
 }

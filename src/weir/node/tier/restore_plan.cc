@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/retention_readers.h"
 #include "weir/base/weir_topics.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/mirror_partition.h"
@@ -44,10 +45,12 @@ void warn_of_stored_partitions(TierRestorePlan& plan, TimestampMs now) {
     if (!one.is_readable) warn("unavailable until you run weir tier repair");
     const int64_t retention_ms = metadata::effective_topic_number({plan.image, no_options, plan.identity.node_id},
                                                                   plan.image.topic_config(one.topic), "retention.ms");
+    const bool is_held = plan.image.topic_config(one.topic).contains(kRetentionReadersOption);
     if (one.segments > 0 && retention_ms >= 0 && one.largest_timestamp < now - retention_ms)
-      warn(
-          "all records are older than retention.ms, so they expire when the node starts; to keep them, restore with "
-          "--keep-expired");
+      warn(fmt::format(
+          "all records are older than retention.ms, so they expire when the node starts{}; to keep them, restore with "
+          "--keep-expired",
+          is_held ? ", unless a reader holds them" : ""));
   }
 }
 

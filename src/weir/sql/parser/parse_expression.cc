@@ -119,7 +119,6 @@ Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr val
   return finish_expr(in, std::move(expr));
 }
 
-// See Conjunct::is_plain.
 bool is_plain_condition(const Expr& expr) {
   using enum Expr::Kind;
   constexpr std::string_view kComparisons[] = {"=", "<>", "!=", "<", "<=", ">", ">="};
@@ -129,10 +128,14 @@ bool is_plain_condition(const Expr& expr) {
   return is_plain && std::ranges::all_of(expr.operands, [](const ExprPtr& operand) { return is_plain_condition(*operand); });
 }
 
+ChainedCondition chained_condition(const Expr& expr, Span at) {
+  return {at, is_plain_condition(expr), expr.kind == Expr::Kind::kExists || expr.kind == Expr::Kind::kInQuery};
+}
+
 // `left_at` includes the parentheses of `left`.
 Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Span left_at, Level level) {
-  std::vector<Conjunct> conjuncts;
-  if (level == kAndLevel && state.endpoint != nullptr) conjuncts.push_back({left_at, is_plain_condition(*left)});
+  std::vector<ChainedCondition> chain;
+  if (level <= kAndLevel && state.endpoint != nullptr) chain.push_back(chained_condition(*left, left_at));
   ExprPtr expr = make_expr(level == kOrLevel    ? Expr::Kind::kOr
                            : level == kAndLevel ? Expr::Kind::kAnd
                                                 : Expr::Kind::kInfix,
@@ -154,10 +157,10 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Sp
     if (level > kAndLevel) expr->words.push_back(std::move(word));
     const Span begin = in.peek().at;
     WEIR_TRY(ExprPtr right, parse_expression(in, state, above(level)));
-    if (!conjuncts.empty()) conjuncts.push_back({in.since(begin), is_plain_condition(*right)});
+    if (!chain.empty()) chain.push_back(chained_condition(*right, in.since(begin)));
     expr->operands.push_back(std::move(right));
   } while (level != kCompareLevel && level_of(in.peek(), in.peek(1)) == level);
-  if (!conjuncts.empty()) state.endpoint->conjunctions.push_back(std::move(conjuncts));
+  if (!chain.empty()) state.endpoint->chains.push_back(std::move(chain));
   if (level == kCompareLevel && level_of(in.peek(), in.peek(1)) == level) {
     const Expr& right = *expr->operands.back();
     const auto is_and = [](const Identifier& word) { return word.text == "&&"; };

@@ -239,10 +239,11 @@ struct ParameterDeclaration {
   bool has_default = false;
   std::optional<Identifier> default_value;  // nullopt for NULL
 };
-// An operand of AND, with its parentheses.
-struct Conjunct {
+// An operand of AND or OR, with its parentheses.
+struct ChainedCondition {
   Span at;
-  bool is_plain = false;  // it only compares columns, literals and parameters, so it cannot fail for some rows
+  bool is_plain = false;     // it only compares columns, literals and parameters, so it cannot fail for some rows
+  bool is_subquery = false;  // EXISTS or IN
 };
 struct CreateEndpointStatement {
   Identifier name;
@@ -250,8 +251,8 @@ struct CreateEndpointStatement {
   std::vector<Option> options;
   std::variant<SelectStatement, InsertStatement> body;
   Span body_at;
-  std::vector<Identifier> references;               // each :name in the body, in any order, and possibly repeated
-  std::vector<std::vector<Conjunct>> conjunctions;  // the operands of each AND, likewise
+  std::vector<Identifier> references;                 // each :name in the body, in any order, and possibly repeated
+  std::vector<std::vector<ChainedCondition>> chains;  // the operands of each AND and OR, likewise
   CreateMode creation = CreateMode::kPlain;
 };
 struct CreateFunctionStatement {

@@ -51,6 +51,7 @@ Result<Endpoint::Parameter> bind_endpoint_parameter(const SourceText& text, cons
 
 bool receives_token(const ParameterDeclaration& declared) {
   if (declared.source == ParameterSource::kHeader) return equals_ignore_case(declared.source_name.text, "authorization");
+  if (declared.source == ParameterSource::kRequest) return declared.name.text == kTokenField;
   return declared.source == ParameterSource::kField && declared.source_name.text == kTokenField;
 }
 
@@ -71,37 +72,37 @@ ValueSources sources_in(const CreateEndpointStatement& statement, Span part) {
   return sources;
 }
 
-// Puts the operands of an AND that have claims before the others, because the failure of a condition for the row of another
-// caller would reveal something about that row. Leading plain conditions stay, because they may guard a later one.
-std::vector<Conjunct> with_claims_first(const CreateEndpointStatement& statement, const std::vector<Conjunct>& operands) {
-  enum Rank : uint8_t { kLeading, kOnlyClaims, kClaimsAndRequest, kOther, kRanks };
-  std::array<std::vector<Conjunct>, kRanks> ranked;
-  bool is_leading = true;
-  for (const Conjunct& one : operands) {
+// Puts the conditions that may restrict the rows to the caller's before those that may fail, because a failure for the row of
+// another caller would reveal something about that row.
+std::vector<Span> in_safe_order(const CreateEndpointStatement& statement, const std::vector<ChainedCondition>& chain) {
+  const auto rank = [&](const ChainedCondition& one) -> size_t {
     const ValueSources sources = sources_in(statement, one.at);
-    is_leading = is_leading && one.is_plain;
-    const Rank rank = sources.has_request ? kClaimsAndRequest : kOnlyClaims;
-    ranked[is_leading ? kLeading : sources.has_claim ? rank : kOther].push_back(one);
-  }
-  std::vector<Conjunct> ordered;
-  for (const std::vector<Conjunct>& some : ranked) ordered.insert(ordered.end(), some.begin(), some.end());
+    if (one.is_plain) return 0;
+    if (!sources.has_request && (sources.has_claim || one.is_subquery)) return 1;
+    return sources.has_claim ? 2 : 3;
+  };
+  std::array<std::vector<Span>, 4> ranked;
+  for (const ChainedCondition& one : chain) ranked[rank(one)].push_back(one.at);
+  std::vector<Span> ordered;
+  for (const std::vector<Span>& some : ranked) ordered.insert(ordered.end(), some.begin(), some.end());
   return ordered;
 }
 
-// Returns `whole` in parts, with the operands of each AND in the order of with_claims_first().
+// Returns `whole` in parts, with the operands of each chain in_safe_order().
 std::vector<Span> ordered_parts_of(const CreateEndpointStatement& statement, Span whole) {
-  std::map<uint32_t, const std::vector<Conjunct>*> inner;  // by position; an inner AND begins after a parenthesis or a keyword
-  for (const std::vector<Conjunct>& operands : statement.conjunctions) {
-    if (operands.front().at.begin >= whole.begin && operands.back().at.end <= whole.end)
-      inner[operands.front().at.begin] = &operands;
+  std::map<uint32_t, const std::vector<ChainedCondition>*> inner;  // the longest chain that begins at each position
+  for (const std::vector<ChainedCondition>& chain : statement.chains) {
+    if (chain.front().at.begin < whole.begin || chain.back().at.end > whole.end) continue;
+    const auto*& longest = inner[chain.front().at.begin];
+    if (longest == nullptr || longest->back().at.end < chain.back().at.end) longest = &chain;
   }
   std::vector<Span> parts;
   for (const auto& [begin, written] : inner) {
     if (begin < whole.begin) continue;  // it is part of an operand
-    const std::vector<Conjunct> ordered = with_claims_first(statement, *written);
+    const std::vector<Span> ordered = in_safe_order(statement, *written);
     for (size_t i = 0; i < ordered.size(); ++i) {
       parts.push_back({std::exchange(whole.begin, (*written)[i].at.end), (*written)[i].at.begin});
-      std::ranges::copy(ordered_parts_of(statement, ordered[i].at), std::back_inserter(parts));
+      std::ranges::copy(ordered_parts_of(statement, ordered[i]), std::back_inserter(parts));
     }
   }
   parts.push_back(whole);
@@ -122,7 +123,7 @@ Result<void> set_endpoint_pieces(const SourceText& text, const CreateEndpointSta
     if (token.is_word("limit") || token.is_word("offset") || token.is_word("fetch")) is_in_limit.back() = true;
     if (is_in_limit.back() && token.is_symbol(":")) limits.insert(body.begin + token.at.begin);
   }
-  for (Span part : ordered_parts_of(statement, body)) {
+  for (Span part : sources_in(statement, body).has_claim ? ordered_parts_of(statement, body) : std::vector{body}) {
     for (auto at = references.lower_bound(part.begin); at != references.end() && at->first < part.end; ++at) {
       const auto parameter = std::ranges::find(endpoint.parameters, at->second->text, &Endpoint::Parameter::name);
       endpoint.pieces.push_back({std::exchange(endpoint.last_piece, "").append(text.at({part.begin, at->first})),
@@ -231,25 +232,29 @@ Result<void> set_endpoint_columns(const SourceText& text, Span at, Endpoint& end
   return {};
 }
 
-// Whether a column of the key comes from a claim alone, or none from the request. `key` has positions in `row`.
-bool has_key_of_caller(const CreateEndpointStatement& statement, const std::vector<ExprPtr>& row,
-                       const std::vector<size_t>& key) {
-  bool has_request = false;
-  for (const size_t place : key) {
-    if (place >= row.size() || row[place] == nullptr) continue;
-    const ValueSources sources = sources_in(statement, row[place]->at);
-    if (sources.has_claim && !sources.has_request) return true;
-    has_request = has_request || sources.has_request;
-  }
-  return !has_request;
+// A function or a cast of a claim may have one result for two callers.
+bool is_bare_claim(const CreateEndpointStatement& statement, const Expr& value) {
+  return value.kind == Expr::Kind::kCast && value.operands.front()->kind == Expr::Kind::kParameter &&
+         sources_in(statement, value.at).has_claim;
 }
 
-// Any other item than the claim itself may depend on the request, through FROM or WHERE.
+// Whether a column of the key is a claim, or none depends on a parameter. `key` has positions in `row`.
+bool has_key_of_caller(const CreateEndpointStatement& statement, const std::vector<ExprPtr>& row,
+                       const std::vector<size_t>& key) {
+  bool has_parameter = false;
+  for (const size_t place : key) {
+    if (place >= row.size() || row[place] == nullptr) continue;
+    if (is_bare_claim(statement, *row[place])) return true;
+    const ValueSources sources = sources_in(statement, row[place]->at);
+    has_parameter = has_parameter || sources.has_request || sources.has_claim;
+  }
+  return !has_parameter;
+}
+
+// Any other item may depend on the request, through FROM or WHERE.
 bool selects_claim_as_key(const CreateEndpointStatement& statement, const Select& query, const std::vector<size_t>& key) {
   for (size_t place = 0; place < query.items.size() && query.items[place].value->kind != Expr::Kind::kStar; ++place) {
-    const Expr& item = *query.items[place].value;
-    const bool is_parameter = item.kind == Expr::Kind::kCast && item.operands.front()->kind == Expr::Kind::kParameter;
-    if (is_parameter && is_among(key, place) && sources_in(statement, item.at).has_claim) return true;
+    if (is_among(key, place) && is_bare_claim(statement, *query.items[place].value)) return true;
   }
   return false;
 }
