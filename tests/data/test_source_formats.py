@@ -156,6 +156,51 @@ class SourceFormats(NodeTest):
             self.node.query("SELECT * FROM orders WHERE id = 1"), ["1|19.90|0.005|1970-01-01 00:00:01|00:00:00.00006|[1]"]
         )
 
+    def test_debezium_stops_at_unknown_values(self):
+        """Fails if a renamed column becomes NULL, if MySQL's TIME gets a guessed unit, or if an added column stops the source."""
+
+        def change(key, **after):
+            value = {"op": "c", "after": {"id": key, **after}, "source": {"version": "3.7", "connector": "mysql"}}
+            self.node.produce("db.fees", [{"key": {"id": key}, "value": value}])
+
+        self.node.command("topic", "create", "db.fees", "--partitions", "1", "--config", "retention.ms=86400000")
+        self.node.create_topic("db.transaction")
+        change(1)
+        change(2, fee=10, lap=0)
+        options = "topic = 'db.fees', format = 'debezium', time_unit = 'milliseconds'"
+        warnings = self.node.psql(f"CREATE SOURCE fees (id int PRIMARY KEY, fee int, later int) WITH ({options})").stderr
+        self.assertRegex(warnings, "(?s)part of a transaction.*cleanup.policy=compact")
+        self.node.query("CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n, sum(fee) AS fee FROM fees")
+        change(3, fee=None, lap=30_000_000)
+        self.assert_rows("total", ["3|10"])
+        self.node.query(f"CREATE SOURCE laps (id int PRIMARY KEY, lap time) WITH ({options})")
+        self.assertRegex(self.node.psql("SELECT * FROM laps").stderr, "ERROR.*offset 2.*milliseconds or microseconds")
+        self.node.query(f"CREATE OR REPLACE SOURCE laps (id int PRIMARY KEY, lap interval) WITH ({options})")
+        self.assert_rows("laps WHERE id = 3", ["3|00:00:30"])
+        change(4, cents=5)
+        self.node.restart()
+        self.eventually(lambda: "renamed or dropped" in self.node.psql("SELECT * FROM total").stderr)
+        self.assert_rows("total", ["3|10"])
+        self.node.query("ALTER SOURCE fees REFRESH")
+        self.assert_rows("total", ["4|10"])
+
+    def test_connect_schemas_in_plain_records(self):
+        """Fails if a decimal, a date or a timestamp stays encoded, with or without a key, or next to a record without a schema."""
+        logical = "org.apache.kafka.connect.data."
+        fields = [field("total", "bytes", logical + "Decimal", scale="2"), field("due", "int32", logical + "Date")]
+        fields += [field("sent", "int64", logical + "Timestamp"), field("note", "string")]
+        payload = {"total": decimal_bytes(1999), "due": 1, "sent": 1000, "note": "[1]"}
+        values = [{"schema": {"type": "struct", "fields": fields}, "payload": payload}, {"total": 5}]
+        self.node.create_topic("invoices")
+        self.node.produce("invoices", [{"key": str(n), "value": value} for n, value in enumerate(values * 2)])
+        columns = "total numeric(10,2), due date, sent timestamp, note jsonb"
+        self.node.query(f"CREATE SOURCE plain ({columns}) WITH (topic = 'invoices')")
+        self.node.query(f"CREATE SOURCE keyed (id int PRIMARY KEY, {columns}) WITH (topic = 'invoices')")
+        rows = ['19.99|1970-01-02|1970-01-01 00:00:01|"[1]"', "5.00|||"] * 2
+        self.assertEqual(self.node.query("SELECT * FROM plain ORDER BY _offset"), rows)
+        self.assertEqual(self.node.query("SELECT due FROM plain ORDER BY _offset"), ["1970-01-02", ""] * 2)
+        self.assert_rows("keyed", [f"{n}|{row}" for n, row in enumerate(rows)])
+
     def test_view_of_a_topic(self):
         """Property: each object keeps the columns that it inferred. Fails if a restart or a reload infers them again."""
         self.node.create_topic("shop.events")

@@ -69,6 +69,8 @@ struct PlannerRules {
   bool tracks_alert_rows = version >= 7;        // each row of an alert's key has its own delay and firing
   bool reads_dates_with_offset = version >= 7;  // a field of a record can be "2000-01-01Z"
   bool compares_json_by_value = version >= 7;   // the jsonb numbers 1e40 and 10e39 are equal, and have one key
+  bool reads_connect_schemas = version >= 7;    // the dates, times and decimals in Kafka Connect's envelope of a JSON record
+  bool checks_change_events = version >= 7;     // a source of Debezium's events stops at one whose values it cannot know
   bool trims_captured_chars = version >= 7;     // a new PostgreSQL source removes the padding of char(n)
 
   // Functions follow PostgreSQL at the ends of their ranges and for rare template patterns; docs/internals/columnar.md lists

@@ -66,6 +66,7 @@ struct SourceDefinition {
   std::optional<int64_t> idle_timeout_us = {};  // may be kNeverIdleUs; nullopt: the default of each reader
   std::string late_topic = {};                  // gets the records that are late for a reader (late/late_records.h)
   bool reads_dates_with_offset = false;         // as in columnar::ZoneContext
+  bool reads_connect_schemas = false;           // the planner rule of this name
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;

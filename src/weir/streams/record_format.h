@@ -79,6 +79,12 @@ struct ReaderField {
   bool is_key = false;               // only keys have the field
 };
 
+// The columns that a captured table had when its source was created or refreshed. A later change event must have them too.
+struct EventColumns {
+  int64_t since_ms = 0;            // a record timestamp
+  std::vector<std::string> names;  // empty if the topic had no event; the source's columns apply then
+};
+
 // Where a pointer to this is null, keys and values are JSON as in row_record.h.
 struct RecordFormat {
   DataFormat value;
@@ -92,7 +98,8 @@ struct RecordFormat {
   // The fields that the subjects had at CREATE or REFRESH; either may be null. These are not part of format_text() either.
   std::shared_ptr<const ReaderSchema> value_reader = {};
   std::shared_ptr<const ReaderSchema> key_reader = {};
-  bool follows_versions = false;  // false for the sources of version 0.3.0, which keep their rows
+  bool follows_versions = false;                   // false for the sources of version 0.3.0, which keep their rows
+  std::optional<EventColumns> event_columns = {};  // kDebezium, if the source checks its events. Not part of format_text()
 
   // Without `key_format`, keys are written as in row_record.h. A reader also accepts keys with a registry's prefix if the values
   // use a registry.

@@ -11,6 +11,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
+#include "weir/engine/ddl/change_event_checks.h"
 #include "weir/engine/query/topic_columns.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/binder/statement/direct_topics.h"
@@ -18,6 +19,8 @@
 
 namespace weir::engine {
 namespace {
+
+constexpr Duration kEventTopicTimeMax = 2s;
 
 Task<Result<sql::SubjectSchemas>> read_subject(EngineContext* context, streams::RegistryLocation registry, std::string subject,
                                                client::Patience patience) {
@@ -111,6 +114,9 @@ Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql:
   WEIR_CO_TRY(sql::ResolvedRelation relation,
               sql::relation_of_schemas(schemas, format, keeps_columns ? &request->previous->relations.front() : nullptr));
   relation.name = topic;
+  if (format.value.kind == streams::FormatKind::kDebezium)
+    note_event_columns(*request, schemas.event_value, context->env.clock.wall_ms(), relation);
+  if (sql::has_change_events(relation)) co_await add_change_topic_warnings(&context->cluster, topic, &relation, patience);
   co_return sql::Resolution{{std::move(relation)}};
 }
 
@@ -141,6 +147,18 @@ Task<Result<sql::Resolution>> resolve_fields(EngineContext* context, const sql::
   if (previous != nullptr && previous->name != origin) previous = nullptr;
   WEIR_CO_TRY(sql::ResolvedRelation relation, sql::relation_of_fields(schemas, format, previous, warning));
   relation.name = origin;
+  if (format.value.kind != streams::FormatKind::kDebezium) co_return sql::Resolution{{std::move(relation)}};
+  // Like other sources, this one can be created before its topic, or while the brokers are unavailable.
+  std::vector<std::string> names{topic};
+  const auto existing = co_await context->cluster.refresh(std::move(names), context->patience(kEventTopicTimeMax));
+  if (!existing && request->is_refresh) co_return fail(existing.error());
+  std::pair<std::string, std::string> newest;
+  if (existing && !existing->empty()) {
+    TopicColumns columns(*context);
+    WEIR_CO_TRY(newest, co_await columns.newest_record(topic));
+    co_await add_change_topic_warnings(&context->cluster, topic, &relation, patience);
+  }
+  note_event_columns(*request, newest.second, context->env.clock.wall_ms(), relation);
   co_return sql::Resolution{{std::move(relation)}};
 }
 

@@ -72,12 +72,14 @@ Result<std::string_view> DebeziumJson::unwrap(std::string_view data, std::string
 
 Result<ChangeEventParts> DebeziumJson::split_event(std::string_view event) {
   ChangeEventParts parts;
+  source_ = {};
   JsonMembers members(event);
   while (members.next()) {
     const std::string_view value = members.value() == "null" ? std::string_view() : members.value();
     if (members.name() == "op") parts.op = trim(value, "\"");
     if (members.name() == "before") parts.before = value;
     if (members.name() == "after") parts.after = value;
+    if (members.name() == "source") source_ = value;
     if (members.name() == "source" && value.contains(R"("connector":"weir")")) {
       encodings_ = &plain_;
       lacks_toast_ = value.substr(0, value.size() - 1).ends_with(kUnavailableToastField);

@@ -37,6 +37,12 @@ class DebeziumJson {
   bool is_plain() const { return encodings_ == &plain_; }
   // Whether it has placeholders nevertheless (kUnavailableToastField).
   bool is_transient() const { return is_plain() && lacks_toast_; }
+  // Whether the last event has a field for each column of its table, even for NULL. Other producers may omit some.
+  bool lists_all_columns() const { return encodings_ == &declared_ || source_.contains(R"("version":)"); }
+  // Whether its times may count milliseconds or microseconds, depending on the configuration of the connector.
+  bool has_ambiguous_times() const {
+    return encodings_ == &undeclared_ && (source_.contains(R"("mysql")") || source_.contains(R"("mariadb")"));
+  }
 
  private:
   Result<void> read_schema(std::string_view text, std::string_view part);
@@ -48,6 +54,7 @@ class DebeziumJson {
   FieldEncodings plain_;
   const FieldEncodings* encodings_ = &undeclared_;
   bool lacks_toast_ = false;
+  std::string_view source_;  // the field of that name, within the last event
 };
 
 }  // namespace weir::streams

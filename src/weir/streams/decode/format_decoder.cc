@@ -14,6 +14,7 @@
 #include "weir/streams/decode/change_event.h"
 #include "weir/streams/decode/csv_record_reader.h"
 #include "weir/streams/decode/debezium_json.h"
+#include "weir/streams/decode/event_check.h"
 #include "weir/streams/decode/json_schema_layout.h"
 #include "weir/streams/decode/version_reader.h"
 #include "weir/streams/decode/writer_schemas.h"
@@ -30,6 +31,7 @@ class FormatDecoder final : public RowDecoder {
         format_(*source.format),
         schemas_(schemas),
         row_(source, columns),
+        event_check_(source, row_),
         json_(source.schema, source.declared, source.time_unit, std::move(columns), record_layout(source)),
         value_{
             format_.value, value_columns(source), false, DebeziumJson(row_), {format_.csv, row_, value_columns(source), false}},
@@ -46,6 +48,7 @@ class FormatDecoder final : public RowDecoder {
         records, [&](const record::Record& record, columnar::BatchBuilder& rows, std::vector<columnar::FieldError>& errors) {
           rows_ = &rows;
           errors_ = &errors;
+          timestamp_ms_ = record.timestamp;
           weight_ = record.value ? 1 : -1;
           row_.begin(rows, errors);
           Result<void> done = read(record);
@@ -236,6 +239,7 @@ class FormatDecoder final : public RowDecoder {
     if ((event.op != "c" && event.op != "u" && event.op != "r") || event.after.empty())
       return schema::invalid(R"(the record is not a Debezium change event: it lacks a valid "op" or "after")");
     WEIR_CHECK(read_row(event.after));
+    if (avro == nullptr) event_check_.check(value_.debezium, event.after, timestamp_ms_);
     if (row_.unavailable().empty()) return {};
     const std::vector<size_t> unavailable = row_.unavailable();
     row_.restrict_to(unavailable);
@@ -258,6 +262,7 @@ class FormatDecoder final : public RowDecoder {
   const RecordFormat& format_;
   const WriterSchemas* schemas_;
   RowWriter row_;
+  EventCheck event_check_;
   columnar::JsonReader json_;
   Part value_;
   Part key_;
@@ -269,6 +274,7 @@ class FormatDecoder final : public RowDecoder {
   columnar::BatchBuilder* rows_ = nullptr;
   std::vector<columnar::FieldError>* errors_ = nullptr;
   int64_t weight_ = 1;
+  int64_t timestamp_ms_ = 0;
 };
 
 }  // namespace

@@ -36,6 +36,7 @@ std::string decoding_text(const SourceDefinition& source) {
   for (const size_t column : source.key) text += fmt::format(" {}", column);
   if (keeps_future_rows(source)) text += " future";
   if (source.reads_dates_with_offset) text += " offsets";
+  if (source.reads_connect_schemas) text += " connect";
   text += format_text(source.format.get());
   if (const RecordFormat* const format = source.format.get()) {
     text += fmt::format(" login {} {} {}", format->registry.user, format->registry.password, format->registry.ca_file);
@@ -47,6 +48,10 @@ std::string decoding_text(const SourceDefinition& source) {
     for (const std::string& name : format->type_names) text += "\ntype " + name;
     if (format->follows_versions) text += "\nfollows " + format->value_subject("") + " " + format->key_subject("");
     if (format->value_reader != nullptr) text += "\nvalues " + reader_schema_text(*format->value_reader);
+    if (const std::optional<EventColumns>& columns = format->event_columns) {
+      text += fmt::format("\nsince {}", columns->since_ms);
+      for (const std::string& name : columns->names) text += fmt::format(" {} {}", name.size(), name);
+    }
     if (format->key_reader != nullptr) text += "\nkeys " + reader_schema_text(*format->key_reader);
   }
   if (source.table_start != nullptr) text += " start " + source.table_start->text();

@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "weir/base/utf8.h"
+#include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/json/json_reader.h"
+#include "weir/streams/decode/connect_records.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/row_record.h"
 #include "weir/streams/source/source_fields.h"
@@ -32,16 +34,23 @@ inline void prefetch_later_value(std::span<const record::Record> records, size_t
 // The value is a JSON object. Key columns are read from the record's key (row_record.h).
 class JsonRowDecoder final : public RowDecoder {
  public:
-  JsonRowDecoder(const SourceDefinition& source, std::vector<size_t> columns)
+  JsonRowDecoder(const SourceDefinition& source, const std::vector<size_t>& columns)
       : schema_(source.schema),
         key_(source.key),
-        reader_(source.schema, source.declared, source.time_unit, std::move(columns),
-                source.fields != nullptr ? std::span(source.fields->layout) : std::span<const columnar::JsonColumn>()) {}
+        reader_(source.schema, source.declared, source.time_unit, columns,
+                source.fields != nullptr ? std::span(source.fields->layout) : std::span<const columnar::JsonColumn>()) {
+    if (source.reads_connect_schemas &&
+        std::ranges::none_of(schema_->fields, columnar::is_envelope_field, &columnar::Field::name))
+      connect_.emplace(source, columns);
+  }
 
   size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
     size_t current = 0;
     return into.add_each(records, [&](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {
       prefetch_later_value(records, current++);
+      if (connect_ && ConnectRecordReader::may_read(record)) [[unlikely]] {
+        if (std::optional<Result<void>> done = connect_->read(record, rows, errors)) return std::move(*done);
+      }
       return key_.empty() ? reader_.read(as_text(*record.value), rows, &errors) : read_keyed(record, rows, errors);
     });
   }
@@ -57,6 +66,7 @@ class JsonRowDecoder final : public RowDecoder {
   SchemaPtr schema_;
   std::vector<size_t> key_;
   columnar::JsonReader reader_;
+  std::optional<ConnectRecordReader> connect_;
 };
 
 // The value is not decoded: it is the source's only declared column (SourceDefinition::is_plain).
@@ -78,7 +88,7 @@ std::unique_ptr<RowDecoder> make_row_decoder(const SourceDefinition& source, std
                                              const WriterSchemas* schemas) {
   if (source.format != nullptr) return make_format_decoder(source, std::move(columns), schemas);
   if (source.is_plain && source.key.empty()) return std::make_unique<PlainRowDecoder>();
-  return std::make_unique<JsonRowDecoder>(source, std::move(columns));
+  return std::make_unique<JsonRowDecoder>(source, columns);
 }
 
 }  // namespace weir::streams

@@ -61,12 +61,14 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
   const Option* const on_error = find_option(options, "on_error");
   const Option* const topic = find_option(options, "dead_letter_topic");
   const Option* const skipped = find_option(options, "skip_offsets");
-  const std::string action = on_error == nullptr ? "skip" : on_error->value.text;
-  if (action != "skip" && action != "dead_letter" && action != "stop")
+  // Skipping a change event would leave an outdated row.
+  const char* const usual = source.format != nullptr && source.format->event_columns ? "stop" : "skip";
+  const std::string action = on_error == nullptr ? usual : on_error->value.text;
+  if (on_error != nullptr && action != "skip" && action != "dead_letter" && action != "stop")
     return invalid(*on_error, "expected skip, dead_letter or stop");
   if (topic != nullptr && action != "dead_letter") return inapplicable(*topic, "dead_letter");
   if (skipped != nullptr && action != "stop") return inapplicable(*skipped, "stop");
-  if (on_error == nullptr || action == "skip") return {};
+  if (action == "skip") return {};
   auto policy = std::make_shared<streams::ErrorPolicy>();
   for (std::string_view rest = skipped == nullptr ? std::string_view() : skipped->value.text; !rest.empty();) {
     const size_t comma = std::min(rest.find(','), rest.size());

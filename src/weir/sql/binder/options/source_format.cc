@@ -23,11 +23,13 @@ Result<ResolutionPtr> find_declared_fields(const StatementContext& context, Span
   streams::RecordFormat format = *source.format;
   format.follows_versions = context.catalog.rules().follows_schemas;
   ResolutionPtr resolution;
-  if (format.uses_registry() && context.catalog.resolutions() != nullptr) {
+  const bool checks_events = format.value.kind == FormatKind::kDebezium && context.catalog.rules().checks_change_events;
+  if ((format.uses_registry() || checks_events) && context.catalog.resolutions() != nullptr) {
     ResolveRequest request{ResolveRequest::Kind::kFields, source.name, at, {source.topic}, source.format};
     WEIR_TRY(resolution, resolved(context, std::move(request)));
   }
   const bool is_known = resolution != nullptr && !resolution->relations.empty();
+  if (is_known && checks_events) format.event_columns = event_columns_of(resolution->relations.front());
   WEIR_TRY(source.format, format_for_relation(is_known ? resolution->relations.front() : ResolvedRelation(), std::move(format)));
   return resolution;
 }
@@ -54,6 +56,7 @@ Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourc
     WEIR_TRY(resolution, resolved(context, std::move(request)));
     if (resolution->relations.size() != 1) return fail(ErrorCode::kMalformedFile, "the stored columns of the source are missing");
     relation = resolution->relations.front();
+    if (context.catalog.rules().checks_change_events) complete.event_columns = event_columns_of(*relation);
   } else {
     complete.follows_versions = context.catalog.rules().follows_schemas;
     relation = relation_of_schemas({{format->value.schema}, {format->key_or_default().schema}}, complete, nullptr);

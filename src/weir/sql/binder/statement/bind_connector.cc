@@ -63,7 +63,8 @@ Result<std::shared_ptr<Object>> bind_topic_source(const StatementContext& contex
                                                   Prepared& prepared) {
   std::optional<Catalog> unresolved;  // the resolution of the statement belongs to its connector
   const Result<streams::RecordFormatPtr> format = bind_format_options(context.text, statement.options);
-  if (format && *format != nullptr && (*format)->uses_registry()) unresolved.emplace(context.catalog).set_resolutions(nullptr);
+  if (format && *format != nullptr && ((*format)->uses_registry() || (*format)->value.kind == streams::FormatKind::kDebezium))
+    unresolved.emplace(context.catalog).set_resolutions(nullptr);
   WEIR_TRY(prepared,
            bind_statement({context.text, unresolved ? *unresolved : context.catalog, context.at, context.is_refresh}, statement));
   return std::make_shared<Object>(*object_of(prepared));

@@ -170,6 +170,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   SourceDefinition source;
   source.name = statement.name.text;
   source.reads_dates_with_offset = context.catalog.rules().reads_dates_with_offset;
+  source.reads_connect_schemas = context.catalog.rules().reads_connect_schemas;
   WEIR_CHECK(set_options(text, statement, source));
   CreateSourceStatement complete;
   complete.name = statement.name;

@@ -33,6 +33,7 @@ constexpr const char* kValueFieldsProperty = "value_fields";
 constexpr const char* kKeyFieldsProperty = "key_fields";
 constexpr const char* kKeySchemaProperty = "key_schema";  // columns are read from keys that have a prefix
 constexpr const char* kChangeEventsProperty = "change_events";
+constexpr const char* kEventColumnsProperty = "event_columns";
 constexpr const char* kWarningsProperty = "column_warnings";
 
 std::string reader_property_of(const streams::RecordFormat& reader) {
@@ -89,11 +90,6 @@ void add_field_names(ReaderField& field, const ReaderField& version) {
   for (const std::string& alias : version.aliases) {
     if (!is_field_named(field, alias)) field.aliases.push_back(alias);
   }
-}
-
-void add_column_warning(ResolvedRelation& relation, std::string_view warning) {
-  std::string& all = relation.properties[kWarningsProperty];
-  if (!all.contains(warning)) all.append(all.empty() ? "" : "\n").append(warning);
 }
 
 // Adds the versions of a subject to the reader schema that `relation` stores.
@@ -318,6 +314,26 @@ Result<ResolvedRelation> relation_of_fields(const TopicSchemas& schemas, const s
 void set_reader_schemas(const streams::RecordFormat& format, ResolvedRelation& relation) {
   if (format.value_reader != nullptr) relation.properties[kValueFieldsProperty] = reader_schema_text(*format.value_reader);
   if (format.key_reader != nullptr) relation.properties[kKeyFieldsProperty] = reader_schema_text(*format.key_reader);
+}
+
+void add_column_warning(ResolvedRelation& relation, std::string_view warning) {
+  std::string& all = relation.properties[kWarningsProperty];
+  if (!all.contains(warning)) all.append(all.empty() ? "" : "\n").append(warning);
+}
+
+void set_event_columns(const streams::EventColumns& columns, ResolvedRelation& relation) {
+  codec::JsonWriter json;
+  json.begin_object().field("since_ms", columns.since_ms).key("names").array(columns.names);
+  relation.properties[kEventColumnsProperty] = json.end_object().take();
+}
+
+std::optional<streams::EventColumns> event_columns_of(const ResolvedRelation& relation) {
+  const auto stored = relation.properties.find(kEventColumnsProperty);
+  const Result<codec::JsonValue> json = codec::parse_json(stored == relation.properties.end() ? "" : stored->second);
+  if (!json || json->field("since_ms") == nullptr || json->field("names") == nullptr) return std::nullopt;
+  streams::EventColumns columns{json->field("since_ms")->whole.value_or(0), {}};
+  for (const codec::JsonValue& name : json->field("names")->items) columns.names.push_back(name.text);
+  return columns;
 }
 
 bool has_change_events(const ResolvedRelation& relation) { return relation.properties.contains(kChangeEventsProperty); }

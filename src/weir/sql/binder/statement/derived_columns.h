@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -41,9 +42,12 @@ Result<ResolvedRelation> relation_of_fields(const TopicSchemas& schemas, const s
                                             const ResolvedRelation* refreshed, std::string_view warning);
 // Stores the reader schemas of `format`.
 void set_reader_schemas(const streams::RecordFormat& format, ResolvedRelation& relation);
+void set_event_columns(const streams::EventColumns& columns, ResolvedRelation& relation);
+void add_column_warning(ResolvedRelation& relation, std::string_view warning);
 
 // These read the results of the above.
 bool has_change_events(const ResolvedRelation& relation);
+std::optional<streams::EventColumns> event_columns_of(const ResolvedRelation& relation);
 Result<streams::RecordFormatPtr> format_for_relation(const ResolvedRelation& relation, streams::RecordFormat format);
 // What the user should know about the columns, one per line. Empty for any other relation.
 std::string derivation_warnings(const ResolvedRelation& relation);
