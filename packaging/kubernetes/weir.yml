@@ -32,6 +32,8 @@ metadata:
     app.kubernetes.io/name: "weir"
 spec:
   maxUnavailable: 1
+  # Otherwise a pod that never becomes ready blocks the drain of its machine.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: "weir"

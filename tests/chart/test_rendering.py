@@ -73,6 +73,10 @@ class Rendering(unittest.TestCase):
         self.assertIn("memory: 2Gi", self.render())
         self.assertNotIn("memory: 2Gi", self.render("--set=resources.limits.memory=1Gi"))
 
+    def test_openshift_assigns_the_user(self):
+        self.assertIn("runAsUser: 10001", self.render())
+        self.assertNotIn("10001", self.render("--api-versions=security.openshift.io/v1"))
+
     def test_balancing(self):
         self.assertIn('WEIR_BALANCE_AUTO, value: "true"', self.render())
         self.assertIn('WEIR_BALANCE_THROTTLE_BYTES, value: "3221225472"', self.render("--set=balance.throttle=3g"))

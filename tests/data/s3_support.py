@@ -1,10 +1,13 @@
 """An S3 server in memory, which checks each signature with botocore and can misbehave, and stubs of other HTTP services."""
 
+import base64
+import calendar
 import hashlib
 import http.client
 import http.server
 import re
 import threading
+import time
 import urllib.parse
 
 from lake_support import LakeTest
@@ -77,6 +80,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Session(Handler):
+    def date_time_string(self, timestamp=None):
+        return super().date_time_string(time.time() + self.server.clock_skew)
+
     def has_valid_signature(self, path, query, body):
         url = f"http://{self.headers['host']}{urllib.parse.quote(path, safe='/~')}"
         expected = expected_authorization(self, url, (KEY_ID, self.server.secret, self.server.token), "s3", query)
@@ -107,12 +113,19 @@ class Session(Handler):
             return 403, "InvalidAccessKeyId"  # MinIO's response to an expired session
         if not self.has_valid_signature(path, query, body):
             return 403, "SignatureDoesNotMatch"
+        signed_at = calendar.timegm(time.strptime(self.headers["x-amz-date"], "%Y%m%dT%H%M%SZ"))
+        if abs(time.time() + server.clock_skew - signed_at) > 900:
+            return 403, "RequestTimeTooSkewed"
+        if self.command == "PUT" and self.headers["content-md5"] != base64.b64encode(hashlib.md5(body).digest()).decode():
+            return 400, "InvalidRequest"  # as with Object Lock
         faults = next((faults for pattern, faults in server.faults.items() if re.search(pattern, f"{self.command} {path}")), [])
         fault = faults.pop(0) if faults else None
         if fault == "overtaken":
             server.objects[key] = b"of another writer"
         if fault in {"before", "overtaken", "throttled"}:
             return (503, "SlowDown") if fault == "throttled" else (500, "InternalError")
+        if fault in {"archived", "unsupported"}:
+            return (403, "InvalidObjectState") if fault == "archived" else (405, "MethodNotAllowed")
         response = self.apply(key, query, body)
         return {"after": (500, "InternalError"), "closed": (None, b"")}.get(fault, response)
 
@@ -150,7 +163,7 @@ class MemoryStoreTest(LakeTest):
         self.store = serve_on_loopback(self, Session)
         self.store.root, self.store.key_id, self.store.token, self.store.encryptions = "/lake/", KEY_ID, TOKEN, set()
         self.store.objects, self.store.secret, self.store.has_conditional_writes = {}, SECRET, True
-        self.store.allows_deletes = True
+        self.store.allows_deletes, self.store.clock_skew = True, 0
         self.store.faults = {}  # for a pattern of "METHOD PATH", how its next requests fail
         self.secrets = self.directory / "secrets"
         self.secrets.write_text(f"secret={SECRET}\ntoken={TOKEN}\nwrong=x\n")

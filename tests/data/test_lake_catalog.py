@@ -15,6 +15,16 @@ from support.node import IS_LONG
 UPSERT = "mode = 'upsert'"
 
 
+def as_in_nessie(response):
+    """Leaves only the current snapshot, without its parent."""
+    result = json.loads(response)
+    table = result["metadata"]
+    current = [one for one in table["snapshots"] if one["snapshot-id"] == table["current-snapshot-id"]]
+    table["snapshots"] = [{name: value for name, value in one.items() if name != "parent-snapshot-id"} for one in current]
+    table["properties"] |= {"gc.enabled": "false", "nessie.commit.id": "0"}
+    return json.dumps(result)
+
+
 class Catalog(LakeTest):
     @classmethod
     def setUpClass(cls):
@@ -29,6 +39,7 @@ class Catalog(LakeTest):
         self.commits = 0  # without compactions
         self.hooks = {}  # for the next "commit" or "compaction": takes the function that sends it, and returns the response
         self.hook_error = None
+        self.is_nessie = False
         self.proxy = start_stub(self, self.respond)
         self.node.sql("CREATE TABLE t (id bigint PRIMARY KEY, v text) WITH (partitions = 1)")
         self.expected = {}
@@ -39,7 +50,7 @@ class Catalog(LakeTest):
         def send():
             status, response = forward(self.catalog.url, request, body)
             self.commits += kind == "commit" and status == 200
-            return status, response
+            return status, as_in_nessie(response) if self.is_nessie and b'"metadata"' in response else response
 
         try:
             return self.hooks.pop(kind)(send) if kind in self.hooks else send()
@@ -76,9 +87,9 @@ class Catalog(LakeTest):
     def expect_exact(self):
         self.assertEqual(sorted((row["id"], row["v"]) for row in self.rows()), sorted(self.expected.items()))
 
-    def rewrite(self):
+    def rewrite(self, column="id"):
         table = self.table()
-        table.overwrite(table.scan().to_arrow().sort_by([("id", "descending")]))
+        table.overwrite(table.scan().to_arrow().sort_by([(column, "descending")]))
 
     def append(self, row):
         import pyarrow
@@ -210,6 +221,21 @@ class Catalog(LakeTest):
         self.commit(lambda: self.node.sql("ALTER SINK out RESUME"))
         del self.expected[3]
         self.expect_exact()
+
+    def test_catalog_without_history(self):
+        """Fails if another program's commit is taken for a rollback, or if a new sink does not find the offsets."""
+        self.is_nessie = True
+        self.produce(2)
+        self.create_sink()
+        self.expect_each_event_once()
+        self.rewrite("n")
+        self.commit(lambda: self.produce(1))
+        self.rewrite("n")
+        self.node.sql("DROP SINK out")
+        self.produce(1)
+        self.create_sink()
+        self.expect_each_event_once()
+        self.assertEqual(self.node.objects()["out"]["connector"]["warnings"], [])
 
     def test_rollback_and_expiry(self):
         """Property: after the sink's snapshot has expired, a certain rollback stops it, and a possible one leaves a warning.

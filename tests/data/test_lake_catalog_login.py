@@ -25,6 +25,7 @@ class CatalogLogin(MemoryStoreTest):
         self.token, self.lifetime = "first", 3600
         self.logins = self.renewals = self.rows_committed = 0
         self.commit_faults = []
+        self.scope, self.realm, self.table_token = "ROLE:ALL", None, None
         self.stub = start_stub(self, self.respond)
         self.node.server_environment["AWS_ENDPOINT_URL"] = self.stub  # instead of Amazon, should the catalog's be ignored
         self.node.restart()
@@ -38,6 +39,8 @@ class CatalogLogin(MemoryStoreTest):
         self.eventually(lambda: self.rows_committed, self.produced)
 
     def is_logged_in(self, request, body):
+        if self.table_token and b"add-snapshot" in body:
+            return request.headers["Authorization"] == f"Bearer {self.table_token}"
         if self.token:
             return request.headers["Authorization"] == f"Bearer {self.token}"
         expected = expected_authorization(request, self.stub + request.path, (KEY_ID, SECRET, TOKEN), "s3tables")
@@ -45,13 +48,15 @@ class CatalogLogin(MemoryStoreTest):
         return found == (expected, hashlib.sha256(body).hexdigest())
 
     def log_in(self, body):
-        expected = {"grant_type": "client_credentials", "client_id": "weir", "client_secret": "a:b&c", "scope": "ROLE:ALL"}
+        expected = {"grant_type": "client_credentials", "client_id": "weir", "client_secret": "a:b&c", "scope": self.scope}
         if dict(urllib.parse.parse_qsl(body.decode())) != expected:
             return 400, '{"error": "invalid_client"}'
         self.logins += 1
         return 200, json.dumps({"access_token": self.token, "expires_in": self.lifetime})
 
     def respond(self, request, body):
+        if request.headers["Polaris-Realm"] != self.realm:
+            return 404, '{"error": {"message": "unknown realm"}}'
         if request.path == "/api/v1/oauth/tokens":
             return self.log_in(body)
         if not self.is_logged_in(request, body):
@@ -69,6 +74,8 @@ class CatalogLogin(MemoryStoreTest):
                 (int(snapshot["summary"]["total-records"]) for snapshot in metadata["snapshots"]), default=0
             )
             result["config"] = {"s3.endpoint": self.store.url, "s3.sse.type": "s3"}
+            if self.table_token:
+                result["config"]["token"] = self.table_token
             if request.headers["X-Iceberg-Access-Delegation"] == "vended-credentials":
                 result["storage-credentials"] = self.vend()
         return status, json.dumps(result)
@@ -100,6 +107,19 @@ class CatalogLogin(MemoryStoreTest):
         self.commit_faults = [502]
         self.write_event()
         self.wait_for_status("outcome of the commit is unknown")
+
+    def test_hosted_catalogs(self):
+        """Fails without Polaris' scope and realm, without a table's own token, or if a bucket of S3 Tables must be listed."""
+        self.scope, self.realm, self.table_token = "PRINCIPAL_ROLE:ALL", "shop", "for-the-table"
+        self.store.faults = {"GET /lake/$": ["unsupported"] * 10}
+        self.secret.write_text("weir:a:b&c")
+        options = f"catalog_credential = '${{file:{self.secret}}}'"
+        self.expect_refusal("unknown realm", options)
+        self.create_sink(f"{options}, catalog_header_polaris_realm = 'shop'")
+        for _ in range(3):
+            self.write_event()
+        self.expect_no_errors()
+        self.assertEqual((self.node.objects()["out"]["connector"]["warnings"], len(self.store.faults["GET /lake/$"])), ([], 9))
 
     def test_oauth(self):
         """Property: tokens and vended credentials are renewed at half of their lifetime. Fails if that took a rejection."""

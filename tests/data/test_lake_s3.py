@@ -52,6 +52,17 @@ class S3(MemoryStoreTest):
         self.secrets.write_text(f"secret={SECRET}\ntoken=next\n")
         self.write_event()
 
+    def test_clock_skew_and_archived_object(self):
+        """Fails if the signature ignores the store's clock, or if an archived object is taken for expired credentials."""
+        self.store.clock_skew = 3600
+        self.create_sink()
+        self.write_event()
+        self.expect_no_errors()
+        self.node.sql("ALTER SINK out PAUSE")
+        self.store.faults = {"GET .*json": ["archived"]}
+        self.node.sql("ALTER SINK out RESUME")
+        self.wait_for_status("failed.*InvalidObjectState.*restore the object")
+
     def test_failed_cleanup(self):
         """Property: a file that cannot be deleted causes a warning until a later commit deletes it. Fails if it stayed."""
 

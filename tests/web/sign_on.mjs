@@ -97,6 +97,8 @@ describe('single sign-on', () => {
     assert.doesNotMatch(await text(page, 'main'), /salaries/);
 
     await log_out();
+    await shows(page, /End the session/);
+    assert.match(page.url(), /[?&]id_token_hint=ey/);
     await click(page, 'End the session');
     provider.user = null;
     await click(page, kButton);
@@ -156,6 +158,7 @@ describe('single sign-on', () => {
       [userinfo({ email: undefined }), /^401 .*no string claim "email"/],
       [userinfo({ email: 'ANONYMOUS' }), /^401 .*not a valid user name/],
       [{ ...token({ email: kAlice.email }), ...userinfo({ email_verified: false }) }, /^401 .*not verified/],
+      [token({ xms_edov: false }), /^401 .*not verified/],
     ]) {
       provider.edits = edits;
       fails(await sign_on(), pattern);

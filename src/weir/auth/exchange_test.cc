@@ -222,6 +222,8 @@ TEST(Jaas, round_trips) {
   EXPECT_EQ(entry->module, "org.apache.kafka.common.security.plain.PlainLoginModule");
   EXPECT_EQ(entry->option("username"), "admin");
   EXPECT_EQ(entry->option("user_alice"), "a;b=c");
+  EXPECT_EQ(entry->option("user_bob"), "x");
+  EXPECT_EQ(parse_jaas(R"(module required password='a"b \'+/=';)")->option("password"), "a\"b '+/=");
   EXPECT_EQ(entry->option("password"), "");
   const std::string password = "a\"b\\c;d = e";
   const auto back = parse_jaas(jaas_line("SCRAM-SHA-512", "al\"ice", password));
@@ -233,6 +235,21 @@ TEST(Jaas, round_trips) {
     const auto rejected = parse_jaas(wrong);
     EXPECT_FALSE(rejected.has_value()) << wrong;
   }
+}
+
+TEST(Jaas, adopts_the_options_of_librdkafka) {
+  std::map<std::string, std::string, std::less<>> options{{"security.protocol", "sasl_ssl"},
+                                                          {"sasl.mechanisms", "PLAIN"},
+                                                          {"sasl.username", "KEY"},
+                                                          {"sasl.password", "a\"b"},
+                                                          {"ssl.ca.location", "/ca.pem"}};
+  adopt_librdkafka_options(options);
+  const decltype(options) expected{{"security.protocol", "SASL_SSL"},
+                                   {"sasl.mechanism", "PLAIN"},
+                                   {"sasl.jaas.config", jaas_line("PLAIN", "KEY", "a\"b")},
+                                   {"ssl.truststore.location", "/ca.pem"},
+                                   {"ssl.truststore.type", "PEM"}};
+  EXPECT_EQ(options, expected);
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
+
 namespace weir::auth {
 namespace {
 
@@ -9,7 +11,7 @@ constexpr std::string_view kPackage = "org.apache.kafka.common.security.";
 
 std::unexpected<Error> bad_jaas(std::string why) { return fail(ErrorCode::kInvalidConfig, std::move(why)); }
 
-// Splits the text into words, "=" and ";". A quoted string is one word and may contain \" and \\.
+// Splits the text into words, "=" and ";". A string in single or double quotes is one word, in which a backslash escapes.
 class Tokens {
  public:
   explicit Tokens(std::string_view text) : rest_(text) {}
@@ -19,7 +21,7 @@ class Tokens {
     if (begin == std::string_view::npos) return bad_jaas("missing terminating semicolon");
     rest_.remove_prefix(begin);
     const char first = rest_.front();
-    if (first == '"') return quoted();
+    if (first == '"' || first == '\'') return quoted();
     const size_t size = first == '=' || first == ';' ? 1 : std::min(rest_.find_first_of(" \t\r\n=;\""), rest_.size());
     std::string word(rest_.substr(0, size));
     rest_.remove_prefix(size);
@@ -30,7 +32,7 @@ class Tokens {
   Result<std::string> quoted() {
     std::string word;
     for (size_t i = 1; i < rest_.size(); ++i) {
-      if (rest_[i] == '"') {
+      if (rest_[i] == rest_.front()) {
         rest_.remove_prefix(i + 1);
         return word;
       }
@@ -91,6 +93,21 @@ std::string jaas_line(std::string_view mechanism, std::string_view user, std::st
   };
   const std::string_view module = mechanism == "PLAIN" ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
   return fmt::format("{}{} required username={} password={};", kPackage, module, quoted(user), quoted(password));
+}
+
+void adopt_librdkafka_options(std::map<std::string, std::string, std::less<>>& options) {
+  const auto take = [&](const char* name) {
+    const auto option = options.extract(name);
+    return option ? option.mapped() : std::string();
+  };
+  if (std::string mechanism = take("sasl.mechanisms"); !mechanism.empty()) options.try_emplace("sasl.mechanism", mechanism);
+  if (std::string path = take("ssl.ca.location"); !path.empty() && options.try_emplace("ssl.truststore.location", path).second)
+    options.try_emplace("ssl.truststore.type", "PEM");
+  const std::string user = take("sasl.username");
+  const std::string password = take("sasl.password");
+  if (!user.empty()) options.try_emplace("sasl.jaas.config", jaas_line(options["sasl.mechanism"], user, password));
+  if (const auto protocol = options.find("security.protocol"); protocol != options.end())
+    protocol->second = ascii_upper(protocol->second);
 }
 
 }  // namespace weir::auth

@@ -27,4 +27,7 @@ Result<PlainUsers> plain_users_in(std::string_view text);
 // Formats a sasl.jaas.config value for SCRAM or PLAIN.
 std::string jaas_line(std::string_view mechanism, std::string_view user, std::string_view password);
 
+// Replaces librdkafka's options for a login and for the CAs, such as sasl.username, by those of Kafka's Java client.
+void adopt_librdkafka_options(std::map<std::string, std::string, std::less<>>& options);
+
 }  // namespace weir::auth

@@ -27,6 +27,7 @@ Result<Values> values_in(std::string_view text) {
   WEIR_TRY(const std::vector<Property> properties, parse_property_lines(text));
   Values values;
   for (const Property& property : properties) values.insert_or_assign(property.key, property.value);
+  auth::adopt_librdkafka_options(values);
   return values;
 }
 

@@ -41,6 +41,14 @@ const streams::ConnectorOption* Options::find(std::string_view name) const {
   return nullptr;
 }
 
+std::vector<std::string> Options::names_with_prefix(std::string_view prefix) const {
+  std::vector<std::string> names;
+  for (const streams::ConnectorOption& option : options_.others) {
+    if (option.name.starts_with(prefix)) names.push_back(option.name);
+  }
+  return names;
+}
+
 const streams::ConnectorOption* Options::read(std::string_view name) {
   known_.emplace_back(name);
   return find(name);

@@ -28,6 +28,7 @@ class Options {
 
   const std::string& connector() const { return options_.connector.value; }
   bool has(std::string_view name) const { return find(name) != nullptr; }
+  std::vector<std::string> names_with_prefix(std::string_view prefix) const;
 
   // These reject a secret reference, because the value may appear in messages.
   Result<std::string> text(std::string_view name, std::string_view otherwise = {});

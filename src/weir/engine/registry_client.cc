@@ -60,8 +60,8 @@ Task<Result<http::Response>> RegistryClient::send(const streams::RegistryLocatio
     if (clients_.size() >= kClientsMax) clients_.clear();
     if (!context_.stop.stop_requested()) clients_[key] = client;
   }
-  Result<http::Response> response =
-      co_await client->send(std::move(request), {.deadline = deadline, .response_bytes_max = kRegistryResponseBytesMax});
+  Result<http::Response> response = co_await client->send_patiently(
+      std::move(request), {.deadline = deadline, .response_bytes_max = kRegistryResponseBytesMax});
   if (!response) clients_.erase(key);  // the next attempt loads the CAs again, including the system's
   co_return response;
 }

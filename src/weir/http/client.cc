@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 #include "weir/http/exchange.h"
 #include "weir/http/outbound_dialer.h"
+#include "weir/http/request_retry.h"
 #include "weir/tls/certificate_reloader.h"
 #include "weir/tls/network.h"
 
@@ -123,6 +124,16 @@ void Client::trim_idle() {
   while (!idle_.empty() && (idle_.size() > options_.idle_connections_max || idle_.front().expires <= env_.executor.now()))
     idle_.pop_front();
   if (!idle_.empty()) env_.executor.arm(*this, idle_.front().expires);
+}
+
+runtime::Task<Result<Response>> Client::send_patiently(Request request, RequestLimits limits) {
+  for (RequestRetry retry(env_, limits.stop, false);;) {
+    Result<Response> response = co_await send(request, limits);
+    if (!response || response->status != 429) co_return response;
+    if (env_.executor.now() + requested_delay(*response, env_.clock.wall_ms()) >= limits.deadline.when) co_return response;
+    const Result<void> is_due = co_await retry.after_failure(Error(ErrorCode::kUnavailable), &*response);
+    if (!is_due || env_.executor.now() >= limits.deadline.when) co_return response;
+  }
 }
 
 }  // namespace weir::http

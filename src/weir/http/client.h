@@ -8,7 +8,7 @@
 // Invariants:
 // - The server and the options never change, so a connection is not reused under other TLS settings or rules.
 // - A connection is kept only after a complete exchange.
-// - Only GET is ever sent twice: when a reused connection ends before the first byte of the response.
+// - send() repeats only GET: when a reused connection ends before the first byte of the response.
 #pragma once
 
 #include <cstddef>
@@ -85,6 +85,8 @@ class Client final : private runtime::Timer {
   // kMalformedFrame (not HTTP), kOutputTooLarge, kUnavailable (the proxy is unreachable or rejects the request); those of
   // OutboundDialer.
   runtime::Task<Result<Response>> send(Request request, RequestLimits limits, BulkBodies bulk = {});
+  // The same, but the request is repeated while the server throttles it with status 429, if the deadline leaves time for that.
+  runtime::Task<Result<Response>> send_patiently(Request request, RequestLimits limits);
 
  private:
   struct IdleConnection {

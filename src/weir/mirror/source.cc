@@ -47,7 +47,7 @@ Task<Result<std::string>> resolve_source_option(connect::Context& context, std::
     WEIR_CO_TRY(const tls::Settings checked, co_await context.tls_settings(value));
     co_return (is_file_url ? "file:" : "") + checked.trusted.file;
   }
-  if (admin::is_secret_option(name) || name.contains("certificate") || name == "username" || name == "clientId" ||
+  if (admin::is_secret_option(name) || name.contains("certificate") || name.ends_with("username") || name == "clientId" ||
       name.ends_with(".client.id"))
     co_return co_await context.resolve_secret(value);
   if (value.starts_with("${")) co_return invalid_source(fmt::format("{} cannot be a reference; give its value", name));
@@ -64,7 +64,7 @@ Task<Result<std::string>> resolve_source_jaas(connect::Context& context, std::st
     resolved += '"';
   };
   // Quotes in the name of the module would add options that were not checked.
-  if (entry->module.find_first_of(" \t\r\n\"") != std::string::npos)
+  if (entry->module.find_first_of(" \t\r\n\"'") != std::string::npos)
     co_return invalid_source("sasl.jaas.config: invalid login module");
   for (const auto& option : entry->options) {
     WEIR_CO_TRY(const std::string value,
@@ -149,7 +149,8 @@ Task<Result<std::unique_ptr<Source>>> SourceFactory::open(MirrorDefinition defin
     if (name != "sasl.jaas.config") continue;
     WEIR_CO_TRY(config[name], co_await resolve_source_jaas(context_, config[name]));
   }
-  const std::string security = ascii_upper(config.try_emplace("security.protocol", "PLAINTEXT").first->second);
+  auth::adopt_librdkafka_options(config);
+  const std::string security = config.try_emplace("security.protocol", "PLAINTEXT").first->second;
   if (security != "PLAINTEXT" && security != "SSL" && security != "SASL_PLAINTEXT" && security != "SASL_SSL")
     co_return invalid_source(
         fmt::format("invalid security.protocol={}: expected PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", security));

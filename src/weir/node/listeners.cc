@@ -11,6 +11,7 @@
 #include "weir/auth/exchange.h"
 #include "weir/node/auth/logins.h"
 #include "weir/node/auth/node_identity.h"
+#include "weir/node/pod_names.h"
 #include "weir/node/settings.h"
 #include "weir/tls/options.h"
 
@@ -352,6 +353,7 @@ class Chooser {
     };
     for (size_t i = 0; i < chosen_.listeners.size(); ++i) {
       add_name(chosen_.advertised[i].host);
+      for (const std::string& alias : pod_aliases(chosen_.advertised[i].host)) add_name(alias);
     }
     for (const char* name : {input_.host_name.c_str(), "localhost", "127.0.0.1", "::1"}) add_name(name);
     return names;

@@ -186,16 +186,25 @@ Result<std::string> user_in_claims(const JsonValue& claims, std::string_view cla
     return login_rejected(fmt::format(R"(the claim "{}" is longer than {} bytes)", claim, kUserNameBytesMax));
   if (user == "*" || user == auth::kAnonymous || std::ranges::any_of(user, [](unsigned char c) { return c < ' ' || c == 0x7F; }))
     return login_rejected(fmt::format(R"(the claim "{}" is not a valid user name)", claim));
-  // Some providers omit the flag, and some send it as a string.
-  const JsonValue* const verified = claims.field("email_verified");
-  if (claim == "email" && verified != nullptr && !verified->flag && verified->text != "true")
-    return login_rejected("the identity provider has not verified the e-mail address");
+  WEIR_CHECK(check_email_verified(claims, claim));
   return std::string(user);
 }
 
-std::string logout_url(const OidcMetadata& metadata, const OidcSettings& settings, std::string_view return_url) {
+Result<void> check_email_verified(const JsonValue& claims, std::string_view claim) {
+  // Some providers omit the flag, and some send it as a string. The second name is that of Microsoft Entra ID.
+  for (const char* const name : {"email_verified", "xms_edov"}) {
+    const JsonValue* const verified = claims.field(name);
+    if (claim == "email" && verified != nullptr && !verified->flag && verified->text != "true" && verified->text != "1")
+      return login_rejected("the identity provider has not verified the e-mail address");
+  }
+  return {};
+}
+
+std::string logout_url(const OidcMetadata& metadata, const OidcSettings& settings, std::string_view return_url,
+                       std::string_view id_token) {
   if (!settings.logs_out) return "";
-  return url_with(metadata.end_session_url, {{"client_id", settings.client.id}, {"post_logout_redirect_uri", return_url}});
+  return url_with(metadata.end_session_url,
+                  {{"client_id", settings.client.id}, {"post_logout_redirect_uri", return_url}, {"id_token_hint", id_token}});
 }
 
 }  // namespace weir::oauth

@@ -73,8 +73,11 @@ Result<codec::JsonValue> userinfo_claims(std::string_view text, std::string_view
 inline constexpr size_t kUserNameBytesMax = 1024;  // the session cookie contains the name
 // Returns the principal's name.
 Result<std::string> user_in_claims(const codec::JsonValue& claims, std::string_view claim);
+// Fails if the name comes from the claim "email", and the claims say that the address is not verified.
+Result<void> check_email_verified(const codec::JsonValue& claims, std::string_view claim);
 
 // Empty unless OidcSettings::logs_out.
-std::string logout_url(const OidcMetadata& metadata, const OidcSettings& settings, std::string_view return_url);
+std::string logout_url(const OidcMetadata& metadata, const OidcSettings& settings, std::string_view return_url,
+                       std::string_view id_token);
 
 }  // namespace weir::oauth

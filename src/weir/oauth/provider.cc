@@ -32,7 +32,7 @@ Task<Result<void>> Provider::open(std::string_view url, tls::Settings trust, htt
 Task<Result<http::Response>> Provider::send(http::Request request, Deadline deadline) {
   request.target = client_->url().target;
   request.fields.push_back({"Accept", "application/json"});
-  return client_->send(std::move(request), {.deadline = deadline, .response_bytes_max = kResponseBytesMax});
+  return client_->send_patiently(std::move(request), {.deadline = deadline, .response_bytes_max = kResponseBytesMax});
 }
 
 Task<Result<std::string>> Provider::read(Deadline deadline) {

@@ -17,7 +17,16 @@ Result<void> Subjects::apply(const SchemasRecord& record) {
   // Each context has its own IDs, which would collide with those of the default context.
   if (subject.starts_with(":.")) return fail(ErrorCode::kInvalidArgument, "contexts are not supported");
   std::string own_key = record.key;
-  if (type == "SCHEMA") {
+  // Redpanda writes the expected offset as "seq". If an earlier record has taken it, the writer has lost a race and tried again.
+  // Comparing with the offset itself would fail in a copy with other offsets.
+  const std::optional<int32_t> expected = record.value ? int_member(key, "seq") : std::nullopt;
+  const bool has_lost_race = expected && *expected <= highest_seq_;
+  highest_seq_ = std::max(highest_seq_, expected.value_or(-1));
+  if (has_lost_race) {
+    // A deletion must remove it too, or it would take effect after compaction.
+    if (type == "SCHEMA") own_key = version_key(subject, int_member(key, "version").value_or(0));
+    if (type == "CONFIG" || type == "MODE") own_key = type == "CONFIG" ? config_key(subject) : mode_key(subject);
+  } else if (type == "SCHEMA") {
     const int32_t number = int_member(key, "version").value_or(0);
     if (subject.empty() || number < 1) return fail(ErrorCode::kInvalidArgument, "the key has no subject or no version");
     if (record.value) WEIR_CHECK(put_version(subject, number, value));

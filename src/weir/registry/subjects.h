@@ -63,6 +63,7 @@ class Subjects {
   std::map<std::string, std::string, std::less<>> modes_;
   std::map<std::string, std::set<std::string>> spellings_;  // by Weir's spelling of the key
   int32_t highest_id_ = 0;
+  int32_t highest_seq_ = -1;  // in the keys that Redpanda has written
 };
 
 }  // namespace weir::registry

@@ -29,6 +29,17 @@ std::string listing_of(const Subjects& subjects) {
   return fmt::format("{}", fmt::join(parts, " "));
 }
 
+// Fails if a record that Redpanda ignores takes effect, or if a tombstone with the key of an old record does not.
+TEST(Subjects, ignore_the_writes_of_redpanda_that_lost_a_race) {
+  const auto written = [](int seq, int32_t number, int32_t id) {
+    return SchemasRecord{fmt::format(R"({{"keytype":"SCHEMA","seq":{},"subject":"s","version":{},"magic":1}})", seq, number),
+                         avro_version("s", number, id, "int").value};
+  };
+  const Subjects subjects = after_records({written(0, 1, 1), written(0, 1, 7), written(2, 2, 2)});
+  EXPECT_EQ(listing_of(subjects), "s/1=1 s/2=2");
+  EXPECT_EQ(listing_of(after_records({{written(0, 1, 1).key, std::nullopt}}, subjects)), "s/2=2");
+}
+
 // Property: records have the bytes of docs/formats/schemas.md. Fails if a key is spelled differently, so that compaction would
 // keep the earlier record.
 TEST(SchemasRecords, have_the_stored_format) {

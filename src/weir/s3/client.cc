@@ -9,8 +9,8 @@
 #include "weir/auth/md5.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
+#include "weir/http/request_retry.h"
 #include "weir/s3/response.h"
-#include "weir/s3/retry.h"
 
 namespace weir::s3 {
 
@@ -31,8 +31,7 @@ bool is_host_name_text(std::string_view text, std::string_view punctuation) {
 }
 
 // MinIO reports an expired session as an unknown key.
-bool has_session_expired(const http::Response& response, const Credentials& credentials) {
-  const std::string code = response_code(response);
+bool has_session_expired(std::string_view code, const Credentials& credentials) {
   return code == "ExpiredToken" || code == "TokenRefreshRequired" ||
          (code == "InvalidAccessKeyId" && !credentials.session_token.empty());
 }
@@ -135,7 +134,7 @@ Task<Result<http::Response>> Client::send_once(const Call& call, const Credentia
     hash = copy_and_hash();
   else
     hash = co_await env_.offload.run(env_.executor, copy_and_hash);
-  WEIR_CO_CHECK(sign(attempt, hash, credentials, address_.region, "s3", env_.clock.wall_ms()));
+  WEIR_CO_CHECK(sign(attempt, hash, credentials, address_.region, "s3", env_.clock.wall_ms() + clock_skew_ms_));
 
   const bool is_listing = request.target.contains('?');
   const Duration timeout =
@@ -151,7 +150,7 @@ Task<Result<http::Response>> Client::send_once(const Call& call, const Credentia
 
 Task<Result<http::Response>> Client::send_with_retries(Call& call) {
   bool has_renewed = false;
-  for (RequestRetry retry(env_, stop_, has_responded_); !stop_.stop_requested();) {
+  for (http::RequestRetry retry(env_, stop_, has_responded_); !stop_.stop_requested();) {
     WEIR_CO_TRY(const Credentials credentials, co_await credentials_->get());
     ++call.attempts;
     Result<http::Response> response = co_await send_once(call, credentials);
@@ -164,7 +163,11 @@ Task<Result<http::Response>> Client::send_with_retries(Call& call) {
     has_responded_ = true;
     if (response->status / 100 == 2) co_return response;
     Error error = response_error(*response);
-    const bool has_expired = has_session_expired(*response, credentials);
+    const std::string code = response_code(*response);
+    if (code == "InvalidObjectState") co_return fail(error.code(), error.message() + "; restore the object from its archive");
+    if (const std::optional<TimestampMs> now = http::time_in_field(*response, "Date"); now && code == "RequestTimeTooSkewed")
+      clock_skew_ms_ = *now - env_.clock.wall_ms();
+    const bool has_expired = has_session_expired(code, credentials);
     if (!has_expired && error.code() != ErrorCode::kPermissionDenied)
       WEIR_CO_CHECK(co_await retry.after_failure(std::move(error), &*response));
     else if (std::exchange(has_renewed, true))
@@ -176,6 +179,13 @@ Task<Result<http::Response>> Client::send_with_retries(Call& call) {
 }
 
 Task<Result<http::Response>> Client::perform(Call& call) {
+  // Object Lock requires a checksum, and SeaweedFS does not verify the SHA-256 of the signature.
+  if (call.request.method == "PUT" && http::find_field(call.request.fields, "content-md5") == nullptr) {
+    auth::Md5 md5;
+    const auto hash = [&] { return md5.add(as_bytes(call.request.body)); };
+    const bool has_md5 = co_await env_.offload.run(env_.executor, hash);
+    if (has_md5) call.request.fields.push_back({"content-md5", base64_encode(md5.finish())});
+  }
   Result<http::Response> response = co_await send_with_retries(call);
   if (response) co_return response;
   co_return fail(response.error().within(fmt::format("{} s3://{}/{}", call.request.method, address_.bucket, call.key)));
@@ -236,12 +246,6 @@ Task<Result<VersionedObject>> Client::get_versioned(std::string key) {
 Task<Result<std::string>> Client::replace(std::string key, std::string body, std::string version) {
   Call call = make_put(std::move(key), std::move(body), version.empty() ? PutMode::kIfAbsent : PutMode::kReplace);
   if (!version.empty()) call.request.fields.push_back({"if-match", std::move(version)});
-  // SeaweedFS does not verify the SHA-256 of the signature.
-  auth::Md5 md5;
-  const auto hash = [&] { return md5.add(as_bytes(call.request.body)); };
-  const bool has_md5 = co_await env_.offload.run(env_.executor, hash);
-  if (has_md5) call.request.fields.push_back({"content-md5", base64_encode(md5.finish())});
-
   const Result<http::Response> written = co_await perform(call);
   if (written) co_return etag_of(*written);
   if (call.status == 501) co_return fail(ErrorCode::kUnsupportedFeature, written.error().message());
@@ -291,8 +295,10 @@ Task<Result<std::vector<std::string>>> Client::list(std::string prefix) {
     std::vector<http::Field> parameters{{"list-type", "2"}, {"prefix", prefix}, {"delimiter", "/"}, {"encoding-type", "url"}};
     if (!page.continuation_token.empty()) parameters.push_back({"continuation-token", page.continuation_token});
     Call call = make_call("GET", "", parameters);
-    WEIR_CO_TRY(const http::Response response, co_await perform(call));
-    WEIR_CO_TRY(page, parse_listing(response.body));
+    const Result<http::Response> response = co_await perform(call);
+    if (!response)
+      co_return fail(call.status == 405 ? Error(ErrorCode::kUnsupportedFeature, response.error().message()) : response.error());
+    WEIR_CO_TRY(page, parse_listing(response->body));
     keys.insert(keys.end(), page.keys.begin(), page.keys.end());
     if (page.continuation_token.empty()) co_return keys;
   }

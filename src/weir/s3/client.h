@@ -1,5 +1,5 @@
-// A client for one bucket of S3 or a compatible store. Each request is retried (retry.h), and rejected credentials are renewed
-// once. Redirects are not followed.
+// A client for one bucket of S3 or a compatible store. Each request is retried (http/request_retry.h), and rejected credentials
+// are renewed once. Redirects are not followed.
 //
 // Owner: the caller. The services of the environment outlive it.
 //
@@ -66,7 +66,8 @@ class Client {
   runtime::Task<Result<void>> put(std::string key, std::string body, PutMode mode);
   // Succeeds if the object does not exist.
   runtime::Task<Result<void>> remove(std::string key);
-  // The keys that begin with `prefix`, cut after the next '/'. Errors: kOutputTooLarge above kListedKeysMax.
+  // The keys that begin with `prefix`, cut after the next '/'. Errors: kOutputTooLarge above kListedKeysMax;
+  // kUnsupportedFeature if the bucket cannot be listed, like those of S3 Tables.
   runtime::Task<Result<std::vector<std::string>>> list(std::string prefix);
 
   // As in ObjectStore. A version is an ETag.
@@ -106,6 +107,7 @@ class Client {
   runtime::StopToken stop_;
   Duration connect_timeout_ = 10s;
   bool has_responded_ = false;
+  int64_t clock_skew_ms_ = 0;  // the store's clock minus this node's, once the store has rejected a request for it
 };
 
 }  // namespace weir::s3

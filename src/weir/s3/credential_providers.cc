@@ -6,8 +6,8 @@
 
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
+#include "weir/http/request_retry.h"
 #include "weir/s3/response.h"
-#include "weir/s3/retry.h"
 
 namespace weir::s3 {
 namespace {
@@ -126,7 +126,7 @@ class MachineCredentials final : public CredentialProvider {
     for (const http::Field& field : request.fields)
       if (field.value.find_first_of("\r\n") != std::string::npos)
         co_return fail(ErrorCode::kUnavailable, "the token contains a line break");
-    for (RequestRetry retry(env(), stop_, false);;) {
+    for (http::RequestRetry retry(env(), stop_, false);;) {
       const http::RequestLimits limits{.deadline = Deadline::at(env().executor.now() + kProviderTimeout),
                                        .response_bytes_max = kProviderBytesMax,
                                        .stop = stop_};

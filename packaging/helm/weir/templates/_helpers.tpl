@@ -40,7 +40,12 @@ imagePullPolicy: {{ .pullPolicy }}
 # A Service named weir-NAME would add WEIR_NAME_* variables, which the node reads as options.
 enableServiceLinks: false
 automountServiceAccountToken: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- $context := .Values.podSecurityContext | default dict }}
+{{- /* OpenShift assigns the IDs, and rejects others. */}}
+{{- if and (.Capabilities.APIVersions.Has "security.openshift.io/v1") (eq (int $context.runAsUser) 10001) }}
+{{- $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}
+{{- end }}
+securityContext: {{- toYaml $context | nindent 2 }}
 {{- range $key, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
 {{- if $value }}
 {{ toYaml (dict $key $value) }}

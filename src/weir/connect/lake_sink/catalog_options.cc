@@ -8,6 +8,7 @@
 
 #include "weir/base/text.h"
 #include "weir/connect/context.h"
+#include "weir/connect/header_options.h"
 #include "weir/connect/lake_sink/lake_options.h"
 #include "weir/connect/options.h"
 #include "weir/lake/catalog/rest_client.h"
@@ -43,7 +44,11 @@ Result<void> read_catalog_login(Options& options, CatalogOptions& result) {
       return options.invalid(name, "use only one of catalog_token, catalog_credential and catalog_signing_name");
 
   WEIR_TRY(result.oauth_url, options.text("catalog_oauth_url", result.url + "/v1/oauth/tokens"));
-  WEIR_TRY(result.scope, options.text("catalog_scope", "catalog"));
+  WEIR_TRY(result.scopes.emplace_back(), options.text("catalog_scope", "catalog"));
+  if (!options.has("catalog_scope")) result.scopes.emplace_back("PRINCIPAL_ROLE:ALL");  // Apache Polaris
+  WEIR_TRY(result.headers, read_header_options(options, "catalog_header_"));
+  if (has_login && options.has("catalog_header_authorization"))
+    return options.invalid("catalog_header_authorization", "the login sets this header");
   if (!http::Url::parse(result.oauth_url)) return options.invalid("catalog_oauth_url", "expected an http or https URL");
   for (const char* name : {"catalog_oauth_url", "catalog_scope"})
     if (options.has(name) && result.credential.empty()) return options.invalid(name, "it requires catalog_credential");
@@ -133,6 +138,7 @@ Task<Result<std::unique_ptr<lake::RestCatalog>>> open_lake_catalog(Context& cont
   if (options.s3.provider != "static") WEIR_CO_CHECK(context.check_credential_provider(options.s3.provider));
   lake::RestClientSettings settings;
   WEIR_CO_TRY(settings.http, co_await context.open_http_client(*http::Url::parse(catalog.url), catalog.ca_file));
+  WEIR_CO_TRY(settings.headers, co_await resolve_headers(context, catalog.headers));
   settings.warehouse = catalog.warehouse;
   settings.table = catalog.table;
   settings.uses_vended_credentials = catalog.uses_vended_credentials;
@@ -142,8 +148,9 @@ Task<Result<std::unique_ptr<lake::RestCatalog>>> open_lake_catalog(Context& cont
   } else if (!catalog.credential.empty()) {
     WEIR_CO_TRY(std::unique_ptr<http::Client> http,
                 co_await context.open_http_client(*http::Url::parse(catalog.oauth_url), catalog.ca_file));
-    settings.token = lake::make_oauth_login(context.env(), std::move(http),
-                                            std::make_unique<ReferencedSecret>(context, catalog.credential), catalog.scope, stop);
+    settings.token =
+        lake::make_oauth_login(context.env(), std::move(http), std::make_unique<ReferencedSecret>(context, catalog.credential),
+                               catalog.scopes, settings.headers, stop);
   } else if (!catalog.signing_name.empty()) {
     WEIR_CO_TRY(settings.signing_credentials, co_await open_aws_credentials(context, options.s3, stop));
     settings.signing_name = catalog.signing_name;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/http/message.h"
 #include "weir/lake/catalog/rest_catalog.h"
 #include "weir/runtime/stop.h"
 
@@ -23,7 +24,8 @@ struct CatalogOptions {
   std::string credential;
   std::string signing_name;
   std::string oauth_url;
-  std::string scope;
+  std::vector<std::string> scopes;  // to try, in this order
+  std::vector<http::Field> headers;
   std::string ca_file;
   bool uses_vended_credentials = true;
 };

@@ -8,7 +8,7 @@
 #include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/codec/percent.h"
-#include "weir/s3/retry.h"
+#include "weir/http/request_retry.h"
 
 namespace weir::lake {
 namespace {
@@ -33,22 +33,28 @@ bool may_have_taken_effect(const Result<http::Response>& response) {
 class OAuthLogin final : public TokenProvider {
  public:
   OAuthLogin(const runtime::Environment& env, std::unique_ptr<http::Client> http, std::unique_ptr<TokenProvider> credential,
-             std::string scope, runtime::StopToken stop)
+             std::vector<std::string> scopes, std::vector<http::Field> headers, runtime::StopToken stop)
       : TokenProvider(env),
         http_(std::move(http)),
         credential_(std::move(credential)),
-        scope_(std::move(scope)),
+        scopes_(std::move(scopes)),
+        headers_(std::move(headers)),
         stop_(std::move(stop)) {}
 
  private:
   Task<Result<s3::Expiring<auth::Secret>>> fetch() override {
     credential_->discard();
     WEIR_CO_TRY(const auth::Secret credential, co_await credential_->get());
-    const http::Request request = token_request(credential.reveal());
-    for (s3::RequestRetry retry(env(), stop_, false);;) {
+    auto scope = scopes_.begin();
+    for (http::RequestRetry retry(env(), stop_, false);;) {
+      const http::Request request = token_request(credential.reveal(), *scope);
       const TimestampMs now = env().clock.wall_ms();
       const Result<http::Response> response = co_await http_->send(request, catalog_limits(env(), kCatalogLoginTimeout, stop_));
       if (response && response->status == 200) co_return parse_access_token(response->body, now);
+      if (response && response->status == 400 && scope + 1 != scopes_.end()) {
+        ++scope;
+        continue;
+      }
       Error error = (response ? catalog_error(*response) : response.error()).within("cannot log in at " + http_->url().authority);
       // The caller would take another code for a statement about the table.
       if (response && error.code() != ErrorCode::kUnavailable) error = Error(ErrorCode::kPermissionDenied, error.message());
@@ -56,20 +62,20 @@ class OAuthLogin final : public TokenProvider {
     }
   }
 
-  http::Request token_request(std::string_view credential) const {
+  http::Request token_request(std::string_view credential, std::string_view scope) const {
     const size_t colon = credential.find(':');
     std::string form = "grant_type=client_credentials&client_secret=" + codec::percent_encoded(credential.substr(colon + 1));
     if (colon != std::string_view::npos) form += "&client_id=" + codec::percent_encoded(credential.substr(0, colon));
-    if (!scope_.empty()) form += "&scope=" + codec::percent_encoded(scope_);
-    return {.method = "POST",
-            .target = http_->url().target,
-            .fields = {{"Content-Type", "application/x-www-form-urlencoded"}},
-            .body = std::move(form)};
+    if (!scope.empty()) form += "&scope=" + codec::percent_encoded(scope);
+    http::Request request{.method = "POST", .target = http_->url().target, .fields = headers_, .body = std::move(form)};
+    request.fields.push_back({"Content-Type", "application/x-www-form-urlencoded"});
+    return request;
   }
 
   std::unique_ptr<http::Client> http_;
   std::unique_ptr<TokenProvider> credential_;
-  std::string scope_;
+  std::vector<std::string> scopes_;
+  std::vector<http::Field> headers_;
   runtime::StopToken stop_;
 };
 
@@ -113,7 +119,8 @@ class CatalogSession {
   // Sends a POST, or a GET if `body` is empty.
   Task<Result<std::string>> call(std::string path, std::string body = {}, bool is_commit = false) {
     const http::Url& url = settings_.http->url();
-    http::Request request{.method = body.empty() ? "GET" : "POST", .target = root_ + path, .fields = {}, .body = std::move(body)};
+    http::Request request{
+        .method = body.empty() ? "GET" : "POST", .target = root_ + path, .fields = settings_.headers, .body = std::move(body)};
     request.fields.push_back({"host", url.authority});
     request.fields.push_back({"accept", "application/json"});
     if (!request.body.empty()) request.fields.push_back({"content-type", "application/json"});
@@ -128,6 +135,7 @@ class CatalogSession {
   Task<Result<std::string>> call_for_table(std::string path, std::string body = {}) {
     WEIR_CO_TRY(std::string json, co_await call(std::move(path), std::move(body)));
     WEIR_CO_TRY(access_, co_await env_.offload.run(env_.executor, [&] { return parse_storage_access(json); }));
+    table_token_ = auth::Secret(catalog_property(access_.config, "token"));
     access_.config.insert(config_.begin(), config_.end());
     co_return json;
   }
@@ -137,9 +145,12 @@ class CatalogSession {
   }
 
  private:
-  Task<Result<http::Request>> with_login(http::Request request) {
-    if (settings_.token != nullptr) {
-      WEIR_CO_TRY(const auth::Secret token, co_await settings_.token->get());
+  Task<Result<http::Request>> with_login(http::Request request, bool is_commit) {
+    auth::Secret token = is_commit ? table_token_ : auth::Secret();
+    if (token.empty() && settings_.token != nullptr) {
+      WEIR_CO_TRY(token, co_await settings_.token->get());
+    }
+    if (!token.empty()) {
       if (!s3::is_header_token(token.reveal()))
         co_return fail(ErrorCode::kInvalidConfig, "the token contains a space or a character outside ASCII");
       request.fields.push_back({"authorization", fmt::format("Bearer {}", token.reveal())});
@@ -153,6 +164,7 @@ class CatalogSession {
 
   // Returns false if there is no login.
   bool discard_login() {
+    table_token_ = auth::Secret();
     if (settings_.token != nullptr) settings_.token->discard();
     if (settings_.signing_credentials != nullptr) settings_.signing_credentials->discard();
     return settings_.token != nullptr || settings_.signing_credentials != nullptr;
@@ -161,8 +173,8 @@ class CatalogSession {
   Task<Result<std::string>> send(const http::Request& request, bool is_commit) {
     const Duration timeout = is_configured_ ? kCatalogRequestTimeout : kCatalogLoginTimeout;
     bool has_renewed = false;
-    for (s3::RequestRetry retry(env_, stop_, false);;) {
-      WEIR_CO_TRY(http::Request attempt, co_await with_login(request));
+    for (http::RequestRetry retry(env_, stop_, false);;) {
+      WEIR_CO_TRY(http::Request attempt, co_await with_login(request, is_commit));
       Result<http::Response> response = co_await settings_.http->send(std::move(attempt), catalog_limits(env_, timeout, stop_));
       const int status = response ? response->status : 0;
       if (status / 100 == 2) co_return std::move(response->body);
@@ -182,6 +194,7 @@ class CatalogSession {
   bool is_configured_ = false;
   CatalogProperties config_;
   StorageAccess access_;
+  auth::Secret table_token_;  // for commits, if the catalog has sent one with the table
 };
 
 // Renews by loading the table, which every catalog supports, unlike the endpoint for credentials.
@@ -267,9 +280,10 @@ Task<Result<std::unique_ptr<RestCatalog>>> open_rest_catalog(runtime::Environmen
 }
 
 std::unique_ptr<TokenProvider> make_oauth_login(const runtime::Environment& env, std::unique_ptr<http::Client> http,
-                                                std::unique_ptr<TokenProvider> credential, std::string scope,
-                                                runtime::StopToken stop) {
-  return std::make_unique<OAuthLogin>(env, std::move(http), std::move(credential), std::move(scope), std::move(stop));
+                                                std::unique_ptr<TokenProvider> credential, std::vector<std::string> scopes,
+                                                std::vector<http::Field> headers, runtime::StopToken stop) {
+  return std::make_unique<OAuthLogin>(env, std::move(http), std::move(credential), std::move(scopes), std::move(headers),
+                                      std::move(stop));
 }
 
 }  // namespace weir::lake

@@ -26,6 +26,7 @@ class StoreOpener {
 
 struct RestClientSettings {
   std::unique_ptr<http::Client> http;  // its URL is that of the catalog, without /v1
+  std::vector<http::Field> headers;    // for every request
   std::string warehouse;
   std::vector<std::string> table;  // at least one level of a namespace, then the name
   bool uses_vended_credentials = true;
@@ -43,8 +44,9 @@ runtime::Task<Result<std::unique_ptr<RestCatalog>>> open_rest_catalog(runtime::E
                                                                       runtime::StopToken stop);
 
 // Exchanges `credential`, "CLIENT_ID:SECRET" or only a secret, for tokens at the URL of `http` (RFC 6749, section 4.4).
+// If the server rejects one of `scopes`, the next is tried.
 std::unique_ptr<TokenProvider> make_oauth_login(const runtime::Environment& env, std::unique_ptr<http::Client> http,
-                                                std::unique_ptr<TokenProvider> credential, std::string scope,
-                                                runtime::StopToken stop);
+                                                std::unique_ptr<TokenProvider> credential, std::vector<std::string> scopes,
+                                                std::vector<http::Field> headers, runtime::StopToken stop);
 
 }  // namespace weir::lake

@@ -55,6 +55,13 @@ LastChange Table::last_change() const {
   for (const Snapshot* snapshot : history)
     if (snapshot->sequence_number == number || has_change(snapshot->id) || has_change(snapshot->parent_id))
       return LastChange::kKept;
+  // Nessie shows only the current snapshot, without its parent, and its rollbacks restore the properties too. A snapshot that
+  // rewrites or keeps the sink's files has a parent, even if a catalog omits it.
+  if (current_->snapshots.size() == 1 && !history.empty() && history.back()->parent_id == 0 &&
+      history.back()->sequence_number > number &&
+      (current_->properties.contains("nessie.commit.id") || text_property(history.back()->summary, "operation") == "replace" ||
+       std::ranges::any_of(manifests_, has_change, &Manifest::snapshot_id)))
+    return LastChange::kKept;
   // No expired snapshot can lie between the change and the oldest ancestor.
   if (history.empty() || history.back()->parent_id == 0 || history.back()->sequence_number <= number + 1)
     return LastChange::kRolledBack;
@@ -314,9 +321,12 @@ Task<Result<void>> Table::remove_obsolete_files() {
   const bool needs_search =
       (current_->is_shared || current_->has_removals) && limits_.expires_snapshots && allows_garbage_collection(*current_);
   const bool is_due = commits_since_search_ > (follows_failure ? 0 : current_->snapshots.size() / kSnapshotsPerSearchShare);
-  if (!needs_search || !is_due) co_return Result<void>();
-  WEIR_CO_TRY(std::vector<std::string> keys, co_await reader_.find_unused_files(metadata()));
-  for (std::string& key : keys) WEIR_CO_CHECK(co_await catalog_->store().remove(std::move(key)));
+  if (!needs_search || !is_due || !can_list_) co_return Result<void>();
+  Result<std::vector<std::string>> keys = co_await reader_.find_unused_files(metadata());
+  can_list_ = keys || keys.error().code() != ErrorCode::kUnsupportedFeature || !catalog_->is_shared();
+  if (!can_list_) co_return Result<void>();
+  WEIR_CO_CHECK(keys);
+  for (std::string& key : *keys) WEIR_CO_CHECK(co_await catalog_->store().remove(std::move(key)));
   commits_since_search_ = 0;
   co_return Result<void>();
 }

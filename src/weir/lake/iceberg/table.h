@@ -147,6 +147,7 @@ class Table {
   LiveFiles live_;
   bool follows_failure_ = true;      // a commit may have failed since the last one that succeeded
   size_t commits_since_search_ = 0;  // for unused files
+  bool can_list_ = true;             // otherwise the catalog service removes unused files
   std::string cleanup_warning_;
 
   TableMetadata next_;

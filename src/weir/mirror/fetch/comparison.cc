@@ -19,6 +19,12 @@ bool is_same_record(const record::Record& a, const record::Record& b) {
          equal(a.headers.bytes(), b.headers.bytes());
 }
 
+// Some services store single records, and group them anew for each fetch.
+bool may_be_regrouped(const record::BatchView& batch) {
+  return batch.producer_id() == kNoProducerId && !batch.is_control() &&
+         batch.record_count() == batch.next_offset() - batch.base_offset();
+}
+
 // Compaction keeps these fields.
 bool is_same_header(const record::BatchView& a, const record::BatchView& b) {
   return a.base_offset() == b.base_offset() && a.last_offset() == b.last_offset() && a.producer_id() == b.producer_id() &&
@@ -28,8 +34,9 @@ bool is_same_header(const record::BatchView& a, const record::BatchView& b) {
 Result<BatchComparison> compare_overlapping(const record::BatchView& a, const record::BatchView& b, codec::Codecs& codecs) {
   if (a.record_count() == 0 || b.record_count() == 0) return BatchComparison{};
   if (!a.crc_matches() || !b.crc_matches()) return fail(ErrorCode::kCorruptMessage, "a compared batch has a CRC mismatch");
-  if (!is_same_header(a, b)) return BatchComparison{.differs = true};
-  if (equal(a.bytes().subspan(record::kCrcAt), b.bytes().subspan(record::kCrcAt))) return BatchComparison{a.next_offset()};
+  if (!is_same_header(a, b) && !(may_be_regrouped(a) && may_be_regrouped(b))) return BatchComparison{.differs = true};
+  if (a.base_offset() == b.base_offset() && equal(a.bytes().subspan(record::kCrcAt), b.bytes().subspan(record::kCrcAt)))
+    return BatchComparison{a.next_offset()};
   Bytes scratch_a;
   Bytes scratch_b;
   WEIR_TRY(const auto records_a, record::read_records(a, codecs, kComparedBatchBytesMax, scratch_a));
@@ -39,7 +46,7 @@ Result<BatchComparison> compare_overlapping(const record::BatchView& a, const re
     const auto other = std::ranges::lower_bound(records_b, one.offset, {}, &record::Record::offset);
     if (other == records_b.end() || other->offset != one.offset) continue;
     if (!is_same_record(one, *other)) return BatchComparison{.differs = true};
-    comparison.equal_end = a.next_offset();
+    if (b.next_offset() >= a.next_offset()) comparison.equal_end = a.next_offset();
   }
   return comparison;
 }

@@ -53,7 +53,11 @@ TEST(CopyRules, compares_the_records_that_remain) {
   EXPECT_EQ(compare("a..", "..c"), "unknown");
   EXPECT_EQ(compare("abc", "....."), "unknown");
   EXPECT_EQ(compare("abc", "a.x"), "differs");
-  EXPECT_EQ(compare("abc", "ab"), "differs");
+  EXPECT_EQ(compare("abc", ".b"), "differs");
+  // The source may group the same records differently.
+  EXPECT_EQ(compare("abc", "ab"), "unknown");
+  EXPECT_EQ(compare("abc", "abcd"), "equal");
+  EXPECT_EQ(compare("abc", "axcd"), "differs");
 }
 
 // An error of one offset would keep a diverged record or remove a common one.

@@ -81,6 +81,7 @@ bool is_copy_of(const MirrorTopic& state, const client::Topic& source) {
 }
 
 std::string config_error_text(ErrorCode code) {
+  if (code == ErrorCode::kUnsupportedVersion) return "the source does not support DescribeConfigs";
   if (code == ErrorCode::kTopicAuthorizationFailed) return "the source user lacks the permission DescribeConfigs on the topic";
   return fmt::format("cannot read the configuration on the source: {}", name_of(code));
 }
@@ -133,9 +134,14 @@ class TopicPlanner {
       const bool is_original = topic->id == source.topic->id && source.state && source.state->is_read_only();
       return plan_.findings.skipped.push_back({"topic", name, name_conflict_text(*topic, state, source), true, !is_original});
     }
-    if (source.config_error != ErrorCode::kNone) return skip_topic(name, config_error_text(source.config_error));
+    const bool is_unknowable = source.config_error == ErrorCode::kUnsupportedVersion;
+    if (source.config_error != ErrorCode::kNone && !is_unknowable)
+      return skip_topic(name, config_error_text(source.config_error));
+    if (is_unknowable) skip("config", name, config_error_text(source.config_error));
     plan_.copied.push_back(source.topic);
-    const TextMap overrides = mirrored_overrides(local_, source, options_);
+    // The default retention of this cluster could delete records that the source keeps.
+    const TextMap overrides =
+        is_unknowable ? TextMap{{"retention.bytes", "-1"}, {"retention.ms", "-1"}} : mirrored_overrides(local_, source, options_);
     const auto partitions = static_cast<int32_t>(source.topic->partitions.size());
     change(state_for_source(source), partitions, overrides);
     follow_tiering(source, state_for_source(source), overrides);

@@ -37,8 +37,13 @@ Task<Result<void>> describe_source_topics(client::Cluster& cluster, const std::m
       if (reads_state) resource.configuration_keys.emplace().emplace_back(kMirrorTopicKey);
       next->second->config_error = ErrorCode::kUnknownServerError;
     }
-    WEIR_CO_TRY(const auto response, co_await cluster.call_any(std::move(request), request_patience(cluster, stop)));
-    for (const auto& result : response.results) {
+    const auto response = co_await cluster.call_any(std::move(request), request_patience(cluster, stop));
+    if (!response && response.error().code() == ErrorCode::kUnsupportedVersion) {
+      for (const auto& [name, topic] : topics) topic->config_error = ErrorCode::kUnsupportedVersion;
+      break;
+    }
+    WEIR_CO_CHECK(response);
+    for (const auto& result : response->results) {
       const auto found = topics.find(result.resource_name);
       if (found == topics.end()) continue;
       SourceTopic& topic = *found->second;

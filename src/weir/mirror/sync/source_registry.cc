@@ -55,7 +55,7 @@ Task<Result<codec::JsonValue>> SourceRegistry::get(std::string path) {
   const http::RequestLimits limits{.deadline = Deadline::at(destination_.env.executor.now() + kSourceRegistryTimeout),
                                    .response_bytes_max = kSourceRegistryBytesMax,
                                    .stop = stop_};
-  const Result<http::Response> response = co_await client_->send(std::move(request), limits);
+  const Result<http::Response> response = co_await client_->send_patiently(std::move(request), limits);
   if (response && path == kAllSubjectsPath) WEIR_CO_CHECK(subjects_.apply(registry::highest_id_record(highest_id_in(*response))));
   if (response && response->status == 200) co_return codec::parse_json(response->body);
   if (response && response->status == 404) co_return codec::JsonValue();

@@ -61,6 +61,17 @@ class MirrorSync : public testing::Test {
   MirrorDefinition mirror;
 };
 
+// Fails if such a source is not mirrored, or if the retention of this cluster applies to the copy.
+TEST_F(MirrorSync, copies_a_topic_whose_source_lacks_describe_configs) {
+  SourceTopic topic = source("t", kId, 2);
+  topic.config_error = ErrorCode::kUnsupportedVersion;
+  const SyncPlan plan = sync({topic});
+  ASSERT_EQ(plan.findings.skipped.size(), 1U);
+  EXPECT_FALSE(plan.findings.skipped.front().is_error);
+  EXPECT_EQ(*local.image->topic_config("t").find("retention.ms"), "-1");
+  EXPECT_TRUE(sync({topic}).changes.empty());
+}
+
 // Fails if a broker default of the source is lost, a replication option is copied, or an unchanged source causes writes.
 TEST_F(MirrorSync, copies_effective_configuration) {
   SourceTopic topic = source("t", kId, 2, {{"retention.ms", "-1"}, {"min.insync.replicas", "2"}, {"segment.bytes", "100"}});

@@ -82,8 +82,8 @@ Task<Result<OidcClient::User>> OidcClient::authenticate(std::string console_url,
   Result<oauth::Token> token = oauth::parse_token_response(response, env_.clock.wall_ms());
   if (!token) co_return fail(token.error().within("the identity provider issued no token"));
   if (token->id_token.empty()) co_return fail(ErrorCode::kSaslAuthenticationFailed, "the identity provider issued no ID token");
-  WEIR_CO_TRY(User user, co_await user_of(metadata, attempt, std::move(*token)));
-  user.logout_url = oauth::logout_url(metadata, settings_, console_url + "/");
+  WEIR_CO_TRY(User user, co_await user_of(metadata, attempt, *token));
+  user.logout_url = oauth::logout_url(metadata, settings_, console_url + "/", token->id_token.reveal());
   co_return user;
 }
 
@@ -99,6 +99,7 @@ Task<Result<OidcClient::User>> OidcClient::user_of(oauth::OidcMetadata metadata,
   if (!subject)
     co_return fail(ErrorCode::kSaslAuthenticationFailed, fmt::format("invalid ID token: {}", subject.error().message()));
   WEIR_CO_TRY(const codec::JsonValue claims, oauth::id_token_claims(token.id_token.reveal(), settings_, attempt));
+  WEIR_CO_CHECK(oauth::check_email_verified(claims, settings_.user_claim));
   const bool has_userinfo = !metadata.userinfo_url.empty();
   const bool needs_name = has_userinfo && oauth::needs_userinfo(claims, settings_.user_claim);
   const bool needs_groups = has_userinfo && !settings_.groups_claim.empty() && claims.field(settings_.groups_claim) == nullptr;

@@ -6,6 +6,7 @@
 #include "weir/node/http/caller_transport.h"
 #include "weir/node/http/descriptor_share.h"
 #include "weir/node/inter_broker_listener.h"
+#include "weir/node/pod_names.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
 
@@ -105,7 +106,10 @@ console::UserBackends Web::backends_for(const auth::Caller& caller) {
 console::HostNames Web::names() const {
   const NodeOptions& options = context_.options;
   console::HostNames names;
-  for (const runtime::Endpoint& advertised : options.advertised) names.push_back(advertised.host);
+  for (const runtime::Endpoint& advertised : options.advertised) {
+    names.push_back(advertised.host);
+    for (std::string& alias : pod_aliases(advertised.host)) names.push_back(std::move(alias));
+  }
   if (!options.http->told_host.empty()) names.push_back(options.http->told_host);
   if (options.doors.tls) names.insert(names.end(), options.doors.tls->names.begin(), options.doors.tls->names.end());
   return names;

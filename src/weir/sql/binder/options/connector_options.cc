@@ -24,8 +24,10 @@ bool has_inline_password(std::string_view name, std::string_view value) {
 
 Result<void> reject_literal_secret(const Option& option) {
   const std::string name = ascii_lower(option.name.text);
-  const bool is_secret =
-      name.contains("password") || name.contains("secret") || name.contains("token") || name.ends_with("credential");
+  const bool is_login_header =
+      name.contains("header_") && (name.contains("authorization") || name.ends_with("key") || name.ends_with("cookie"));
+  const bool is_secret = is_login_header || name.contains("password") || name.contains("secret") || name.contains("token") ||
+                         name.ends_with("credential");
   if (is_secret ? streams::parse_secret_reference(option.value.text).has_value() : !has_inline_password(name, option.value.text))
     return {};
   const std::string summary =

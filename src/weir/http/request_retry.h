@@ -3,12 +3,19 @@
 // Owner: one request.
 #pragma once
 
+#include <optional>
+#include <string_view>
 #include <utility>
 
 #include "weir/http/message.h"
 #include "weir/runtime/environment.h"
 
-namespace weir::s3 {
+namespace weir::http {
+
+// The time in the field `name`, such as Date, in the format of RFC 9110: "Sun, 06 Nov 1994 08:49:37 GMT".
+std::optional<TimestampMs> time_in_field(const Response& response, std::string_view name);
+// The delay that Retry-After requests, in seconds or as a time; at most a day. Zero without a valid one.
+Duration requested_delay(const Response& response, TimestampMs now);
 
 class RequestRetry {
  public:
@@ -23,7 +30,7 @@ class RequestRetry {
 
   // Succeeds when the next attempt is due. `response` is null if there was none. Errors: `error` if it is permanent or the
   // attempts are used up; kCancelled.
-  runtime::Task<Result<void>> after_failure(Error error, const http::Response* response);
+  runtime::Task<Result<void>> after_failure(Error error, const Response* response);
 
  private:
   const runtime::Environment& env_;
@@ -32,4 +39,4 @@ class RequestRetry {
   int failures_ = 0;
 };
 
-}  // namespace weir::s3
+}  // namespace weir::http
