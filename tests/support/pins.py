@@ -32,6 +32,7 @@ LONG_DATA = {
     "sqlmesh": ("0.236.4", "sqlmesh", "psycopg2-binary==2.9.13"),
 }
 MINIO = ("minio-server", "2025.01.20.14.49.07", "minio")  # for require_program()
+OPENSEARCH = ("opensearch", "3.5.0", "opensearch")
 SEAWEEDFS = ("seaweedfs", "4.18", "weed")
 ICEBERG_JAVA = "1.10.1"  # for iceberg_classpath()
 POSTGRES = {18: ("postgresql", "18.6", "initdb")}  # by major version

@@ -12,6 +12,7 @@
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/local_files.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::backup {
 namespace {
@@ -37,7 +38,10 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
     if (member != saved_member)
       warnings.push_back(
           fmt::format("{} now uses the files of node {}, because there is no node {}", about, member, saved_member));
-    if (dataflow != nullptr && dataflow->connector() != nullptr) {
+    if (dataflow != nullptr && dataflow->connector() != nullptr && !dataflow->connector()->stores_progress()) {
+      restored.has_connectors = true;
+      warnings.push_back(about + " sends nothing until the recovery is finished, and then repeats the rows since the backup");
+    } else if (dataflow != nullptr && dataflow->connector() != nullptr) {
       restored.has_connectors = true;
       warnings.push_back(
           about +

@@ -146,6 +146,11 @@ Task<Result<std::unique_ptr<http::Client>>> Context::open_http_client(http::Url 
   co_return client;
 }
 
+Task<Result<void>> Context::check_outbound(http::Url url, Deadline deadline) {
+  const Result<void> allowed = co_await dialer_->check_for_proxy(url.server, deadline);
+  co_return allowed || allowed.error().code() == ErrorCode::kPermissionDenied ? allowed : Result<void>();
+}
+
 Result<void> Context::check_credential_provider(const std::string& provider) const {
   if (std::ranges::find(access_.credential_providers, provider) != access_.credential_providers.end()) return {};
   return fail(ErrorCode::kPermissionDenied,

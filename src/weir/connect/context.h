@@ -68,6 +68,8 @@ class Context {
 
   // Returns a client for the server of `url`, with the node's outbound rules and proxy. `ca_file` is as for tls_settings().
   Task<Result<std::unique_ptr<http::Client>>> open_http_client(http::Url url, std::string ca_file);
+  // Fails if the outbound rules reject the server of `url`, and sends it nothing. A host that is unknown now is accepted.
+  Task<Result<void>> check_outbound(http::Url url, Deadline deadline);
 
   // Succeeds if weir.connectors.credentials lists `provider`.
   Result<void> check_credential_provider(const std::string& provider) const;

@@ -21,7 +21,7 @@ inline std::string_view name_of(State state) { return kStateNames[static_cast<si
 
 // A plain aggregate, because it is sent between processes (node/sql/codec.h).
 struct Status {
-  std::string connector;  // "postgres", "file", "lake"
+  std::string connector;  // "postgres", "file", "lake", "http"
   State state = State::kStarting;
   // The lag, in the units that the connector can measure. -1 if unknown.
   int64_t lag_ms = -1;       // the age of the oldest change that has not been stored; 0 if there is none

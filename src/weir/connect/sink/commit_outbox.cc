@@ -215,7 +215,7 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
     previous_id_ = found.id;
     has_new_metadata_ = true;
   } else if (found.id != previous_id_) {
-    const uint64_t expected = state_.number - (sealed_id_.empty() ? 0 : 1);
+    const uint64_t expected = acknowledged_progress().number;
     return fail(SqlState::kObjectNotInPrerequisiteState,
                 fmt::format("the target has {} instead of this sink's commit {}: {}. To write to it from here, drop the sink and "
                             "create it again",
@@ -233,7 +233,7 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
 
 bool CommitOutbox::is_behind(const SinkTarget& target) const {
   const SinkProgress& found = target.progress;
-  const uint64_t expected = state_.number - (sealed_id_.empty() ? 0 : 1);
+  const uint64_t expected = acknowledged_progress().number;
   return !found.id.empty() && found.id != previous_id_ && found.id != sealed_id_ && found.number > expected;
 }
 

@@ -99,6 +99,8 @@ class CommitOutbox {
   //
   // True until the first commit is acknowledged.
   bool is_new() const { return state_.acknowledged_number == 0; }
+  // The last acknowledged commit, without offsets.
+  SinkProgress acknowledged_progress() const { return {previous_id_, state_.number - (sealed_id_.empty() ? 0 : 1), ""}; }
   // Compares the target's progress with the sink's, and acknowledges the sealed commit if the target has it. `nonce` is random.
   // Errors: kObjectNotInPrerequisiteState if the target has a commit that the sink does not expect.
   Result<void> open(const SinkTarget& target, std::string nonce);

@@ -149,8 +149,11 @@ Status ConnectorSinkWriter::status() const {
 }
 
 Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
+  partial_ = {};
   for (bool again = true; again;) {
+    const uint64_t delivered = partial_.rows;
     const Result<void> ended = co_await write_all(stop);
+    if (partial_.rows > delivered) retry_.reset();
     batch_started_at_.reset();
     sink_.set_connector_bytes(0);
     if (!stop.stop_requested()) error_ = ended.error();
@@ -199,9 +202,11 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   WEIR_CO_TRY(std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
   const auto create_spill_file = [this] { return runtime::create_temporary_file(context_.env().disk, sink_.spill_dir()); };
   connector->limit_memory(sink_.connector_bytes_max(), {create_spill_file, sink_.spill_max()});
+  connector->continue_from(partial_);
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   const bool was_new = outbox.is_new();
   WEIR_CO_TRY(SinkTarget target, co_await connector->open(was_new, stop));
+  if (!sink_.definition().connector->stores_progress()) target.progress = outbox.acknowledged_progress();
   if (context_.knows_recoveries()) WEIR_CO_CHECK(co_await follow_recoveries(&target, stop));
   if (!outbox.has_base() && outbox.resumes(target)) {
     const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkOffsetsTimeout), stop};

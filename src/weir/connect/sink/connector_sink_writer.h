@@ -67,6 +67,7 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
   Status status_;
   std::string connector_warning_;
   TextMap unstored_effects_;
+  PartialCommit partial_;
   Retry retry_;
   std::optional<Error> error_;
   std::optional<MonoTime> batch_started_at_;  // while a commit is being written

@@ -19,11 +19,12 @@ RecoveredTarget stopped_at_target(std::string reason) {
   return {fail(SqlState::kObjectNotInPrerequisiteState, std::move(reason)), Effects{{.kind = RecoveryEffect::Kind::kStopped}}};
 }
 
-RecoveredTarget stopped_while_open(const Recovery& open) {
+RecoveredTarget stopped_while_open(const Recovery& open, const ConnectorSink& sink) {
+  if (open.is_drill) return stopped_at_target("the target belongs to the original cluster, and this one is a drill");
   return stopped_at_target(
-      open.is_drill ? "the target belongs to the original cluster, and this one is a drill"
-                    : "the target has a newer commit of the original cluster, which may still run. If it is gone, run weir "
-                      "recovery finish, and then ALTER SINK ... RESUME");
+      fmt::format("the target {} a newer commit of the original cluster, which may still run. If it is gone, run weir "
+                  "recovery finish, and then ALTER SINK ... RESUME",
+                  sink.definition().connector->stores_progress() ? "has" : "may have"));
 }
 
 // Translates the offsets of the target to this cluster.
@@ -49,8 +50,10 @@ RecoveredTarget recover_new_sink(const Recoveries& known, const std::vector<Uuid
                                  SinkTarget& target) {
   CommitOutbox& outbox = sink.outbox();
   // Only a statement that creates or replaces the sink may remove the rows of the target, which can be their last copy.
-  const bool keeps_rows = sink.has_lost_state() && (!target.progress.id.empty() || target.replaces_rows);
-  if (const Recovery* const open = open_recovery(known); keeps_rows && open != nullptr) return stopped_while_open(*open);
+  const bool may_have_rows =
+      !target.progress.id.empty() || target.replaces_rows || !sink.definition().connector->stores_progress();
+  const bool keeps_rows = sink.has_lost_state() && may_have_rows;
+  if (const Recovery* const open = open_recovery(known); keeps_rows && open != nullptr) return stopped_while_open(*open, sink);
   if (keeps_rows) target.replaces_rows = false;
   if (outbox.resumes(target)) {
     const Result<Effects> lost = follow_target_offsets(known, topics, target);
@@ -99,11 +102,13 @@ RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>&
   CommitOutbox& outbox = sink.outbox();
   if (!outbox.has_base()) return recover_new_sink(known, topics, sink, target);
   if (!outbox.is_recovered()) return {};
+  const Recovery* const open = open_recovery(known);
+  if (open != nullptr && !sink.definition().connector->stores_progress()) return stopped_while_open(*open, sink);
   if (!outbox.is_behind(target)) {
     Effects lost = follow_own_offsets(known, outbox);
     return {{}, lost.empty() ? std::nullopt : std::optional(std::move(lost))};
   }
-  if (const Recovery* const open = open_recovery(known)) return stopped_while_open(*open);
+  if (open != nullptr) return stopped_while_open(*open, sink);
   if (std::optional<Effects> lost = take_over_exactly(known, topics, outbox, target)) return {{}, std::move(lost)};
   constexpr int64_t kUsPerMs = 1000;
   if (sink.resumed_at_us() / kUsPerMs < last_recovery_with_state(known)->began_at) {

@@ -8,17 +8,19 @@
 // Shard: the job's shard, which all jobs share. Long computations belong in Offload.
 //
 // Each connector guarantees that the rows of a commit and its SinkProgress become visible atomically, and only if the target
-// still has the previous progress.
+// still has the previous progress. The exception is a target that stores no progress: it may get a commit again, or a part of it.
 //
 // Errors: the writer retries those for which is_transient() is true, and stops at any other.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/time.h"
 #include "weir/columnar/batch.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task.h"
@@ -57,6 +59,14 @@ struct RejectedRow {
   Error error;
 };
 
+// How far a commit has been delivered to a target that stores no progress. It outlives a connector, but not its writer.
+struct PartialCommit {
+  std::string id;
+  uint64_t rows = 0;                   // delivered or rejected, counting each copy
+  std::map<uint64_t, Error> rejected;  // by position among those rows
+  MonoTime retry_at = {};              // the target has asked for no request before this time
+};
+
 class SinkConnector {
  public:
   virtual ~SinkConnector() = default;
@@ -93,6 +103,8 @@ class SinkConnector {
   // For a connector that buffers rows or has an index. The limit is set before open(); the usage counts toward the sink's memory.
   virtual void limit_memory(size_t bytes, const streams::SpillOptions& spill) {}
   virtual size_t memory_bytes() const { return 0; }
+  // Called before open().
+  virtual void continue_from(PartialCommit& partial) {}
   // A problem that did not prevent the last open() or commit(). Empty if there is none.
   virtual std::string warning() const { return {}; }
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "weir/connect/http_sink/http_sink.h"
 #include "weir/connect/lake_sink/lake_sink.h"
 #include "weir/connect/options.h"
 #include "weir/connect/postgres_sink/postgres_sink.h"
@@ -22,6 +23,7 @@ struct SinkKind {
 constexpr SinkKind kSinkKinds[] = {
     {"postgres", &make_postgres_sink, {100ms, 16 << 20}, true},
     {"lake", &make_lake_sink, {10min, 128 << 20}, false},
+    {"http", &make_http_sink, {100ms, 16 << 20}, false},
 };
 
 constexpr Duration kCommitIntervalMax = std::chrono::hours(24);
@@ -74,7 +76,8 @@ SinkRows rows_of(const streams::SinkDefinition& sink) {
           .is_append_only = sink.connector->is_append_only && !follows_retractions,
           .can_resume = sink.connector->can_resume,
           .has_states = sink.writes_expired_rows && !writes_only_net_changes(sink),
-          .keeps_deleted_rows = sink.keeps_deleted_rows};
+          .keeps_deleted_rows = sink.keeps_deleted_rows,
+          .skips_rejected_rows = !sink.connector->dead_letter_topic.empty()};
 }
 
 Result<CommitPolicy> commit_policy_of(const streams::SinkDefinition& sink) {

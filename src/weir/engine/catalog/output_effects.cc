@@ -32,7 +32,8 @@ ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefi
     const std::string_view if_exists = sink_option_value(*connector, "if_exists");
     if (existing_rows == "delete" || if_exists == "replace") return Effect::kOverwritesRows;
     if (connector->can_resume && old.connector()->can_resume) return Effect::kNone;
-    const bool appends = connector->is_append_only && (existing_rows == "keep" || if_exists == "append");
+    const bool appends =
+        connector->is_append_only && (!connector->stores_progress() || existing_rows == "keep" || if_exists == "append");
     return appends ? Effect::kRepeatsRecords : Effect::kOverwritesRows;
   }
   if (sink->connector != nullptr ? !sink->connector->is_append_only : sink->key.has_value()) return Effect::kOverwritesRows;
@@ -44,6 +45,10 @@ std::string target_name_of(const DataflowDefinition& output) {
   const auto* const sink = std::get_if<streams::SinkDefinition>(&output.definition);
   if (sink == nullptr) return "";
   if (sink->connector == nullptr) return fmt::format("topic \"{}\"", sink->topic);
+  if (!sink->connector->stores_progress()) {
+    const std::string_view url = sink_option_value(*sink->connector, "url");
+    return fmt::format("URL \"{}\"", url.substr(0, url.find('?')));
+  }
   const std::string_view table = sink_option_value(*sink->connector, "table");
   return fmt::format("table \"{}\"", table.empty() ? std::string_view(output.name) : table);
 }

@@ -14,6 +14,8 @@ struct ConnectorSinkDefinition {
   // Each row derives from one source record, so a rebuilt sink can skip the records whose rows the target already has.
   bool can_resume = false;
 
+  // Whether the target knows the sink's last commit. Otherwise it gets each row at least once.
+  bool stores_progress() const { return options.connector.value != "http"; }
   // The connector, the URL and the table. A sink is rebuilt if they change, and keeps its state if other options do.
   std::string target_text() const;
   bool has_same_options(const ConnectorSinkDefinition& other) const;

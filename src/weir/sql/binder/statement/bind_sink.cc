@@ -183,7 +183,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   if (connector != nullptr) {
     object->dead_letter_topic = std::exchange(where.topic, {});
     connector->is_append_only = !has_unique_key && object->is_append_only;
-    connector->can_resume = connector->is_append_only && can_resume_from_offsets(*object, context.catalog);
+    connector->can_resume =
+        connector->is_append_only && connector->stores_progress() && can_resume_from_offsets(*object, context.catalog);
   }
   object->topic = where.topic;
   CreateSink result{.object = std::move(object), .sink = {}, .partitions = where.partitions};
@@ -197,7 +198,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   const Option* const on_delete = find_option(statement.options, "on_delete");
   WEIR_CHECK(bind_on_delete(context, on_delete, result));
   if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
-  return Prepared{.tag = "CREATE SINK", .what = std::move(result), .has_new_syntax = on_delete != nullptr};
+  const bool has_new_syntax = on_delete != nullptr || (connector != nullptr && !connector->stores_progress());
+  return Prepared{.tag = "CREATE SINK", .what = std::move(result), .has_new_syntax = has_new_syntax};
 }
 
 }  // namespace weir::sql

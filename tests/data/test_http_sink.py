@@ -1,0 +1,139 @@
+"""Sinks with connector = 'http'."""
+
+import re
+import threading
+
+from support.http_target import HttpTarget
+from support.node import NodeTest
+from support.server import ROOT
+from support.waiting import WAIT_SECONDS, Failure
+
+JSON_EXAMPLE = re.search(r"^```sql\n(.*?)^```$", (ROOT / "docs/http-sink.md").read_text(), re.MULTILINE | re.DOTALL)[1]
+
+
+class HttpSink(NodeTest):
+    def setUp(self):
+        self.target = self.enterContext(HttpTarget())
+        self.node = self.start_node()
+        self.node.query("CREATE TABLE events (n int) WITH (partitions = 1)")
+
+    def create(self, options="", body="FROM events", name="out"):
+        common = f"connector = 'http', url = '{self.target.url}/in', commit_interval = '1 ms'"
+        return self.node.psql(f"CREATE OR REPLACE SINK {name} {body} WITH ({', '.join(filter(None, [common, options]))})")
+
+    def insert(self, first, last):
+        self.node.query(f"INSERT INTO events SELECT * FROM generate_series({first}, {last})")
+
+    def expect(self, numbers):
+        self.eventually(lambda: [item["n"] for item in self.target.items()], list(numbers))
+
+    def wait_for_status(self, pattern, node=None):
+        self.eventually(lambda: re.sub(f"(?s).*{pattern}.*", "found", "".join((node or self.node).query("SHOW CONNECTORS"))), "found")
+
+    def test_example_of_the_manual(self):
+        token = self.node.work / "token"
+        token.write_text("old\n")
+        sql = JSON_EXAMPLE.replace("https://example.com", self.target.url).replace("/etc/weir/secrets/token", str(token))
+        self.node.query(sql, """INSERT INTO clicks VALUES (1, 'a "hat"')""")
+        self.eventually(self.target.items, [{"user_id": 1, "product": 'a "hat"'}])
+        faults = [(401, {})]
+        self.target.respond = lambda _: faults.pop() if faults else None
+        token.write_text("new\n")
+        self.node.query("INSERT INTO clicks VALUES (2, NULL)")
+        self.eventually(lambda: [one[2]["Authorization"] for one in self.target.requests], ["Bearer old"] * 2 + ["Bearer new"])
+
+    def test_order_and_retries(self):
+        """Fails if a retry repeats an acknowledged request, changes its key, or ignores Retry-After."""
+        faults = {21: (0, {}), 41: (429, {"Retry-After": "2"})}
+        self.target.respond = lambda items: faults.pop(items[0]["n"], None)
+        self.insert(1, 55)
+        self.create("format = 'ndjson', batch_rows = 10, header_x_shop = 'a b'")
+        self.expect(range(1, 56))
+        times, ports, headers, items, _ = zip(*self.target.requests, strict=True)
+        self.assertEqual([block[0]["n"] for block in items], [1, 11, 21, 21, 31, 41, 41, 51])
+        self.assertGreaterEqual(times[6] - times[5], 2)
+        self.assertEqual((ports[0], headers[0]["X-Shop"]), (ports[1], "a b"))
+
+    def test_crash_during_a_commit(self):
+        """Fails if a row is lost, or is repeated with another key, also if the sink is edited afterwards."""
+        reached, killed = threading.Event(), threading.Event()
+        self.addCleanup(killed.set)
+
+        def respond(items):
+            if items[0]["n"] > 20 and not killed.is_set():
+                reached.set()
+                killed.wait(WAIT_SECONDS)
+
+        self.target.respond = respond
+        self.insert(1, 50)
+        self.create("batch_size = '100 B'")
+        self.eventually(reached.is_set)
+        self.node.restart()
+        killed.set()
+        self.expect(range(1, 51))
+        self.create("batch_size = '100 B', timeout = '1 minute'")
+        self.insert(51, 52)
+        self.expect(range(1, 53))
+        self.assertLessEqual(max(int(one[2]["Content-Length"]) for one in self.target.requests), 100)
+
+    def test_rejected_rows(self):
+        """Fails if a rejected row takes others with it, or if a sink with on_error = 'stop' sends the rows after it."""
+        self.target.respond = lambda items: (413, {}) if len(items) > 4 else (422, {}) if {"n": 6} in items else None
+        self.insert(1, 10)
+        self.create("on_error = 'stop'")
+        self.wait_for_status("failed.*rejected a row: HTTP status 422")
+        self.expect(range(1, 6))
+        self.create("on_error = 'dead_letter'")
+        self.expect([1, 2, 3, 4, 5, 7, 8, 9, 10])
+        self.eventually(lambda: [value for _, value in self.node.sink_records("out.dead")], ['{"n":6}'])
+        self.target.respond = lambda _: (308, {"Location": "/other"})
+        self.insert(11, 11)
+        self.wait_for_status("failed.*redirects are not followed")
+        self.target.respond = lambda _: None
+        self.node.query("ALTER SINK out RESUME")
+        self.expect([1, 2, 3, 4, 5, 7, 8, 9, 10, 11])
+
+    def test_changes(self):
+        self.node.query("CREATE TABLE stock (id int PRIMARY KEY, n int); INSERT INTO stock VALUES (1, 5)")
+        self.create(body="FROM stock")
+        expected = [{"_op": "truncate"}, {"_op": "upsert", "id": 1, "n": 5}]
+        for statement, operation in ("UPDATE stock SET n = 6", "upsert"), ("DELETE FROM stock", "delete"):
+            self.eventually(self.target.items, expected)
+            self.node.query(statement)
+            expected.append({"_op": operation, "id": 1, "n": 6})
+        self.eventually(self.target.items, expected)
+
+    def test_invalid_options(self):
+        for options, message in (
+            ("header_authorization = 'Bearer x'", "must be a reference to a secret"),
+            ("header_x_api_key = 'x'", "must be a reference to a secret"),
+            ("header_host = 'x'", "sets this header itself"),
+            ("header_a = 'x\ny: z'", "control character"),
+            ("username = 'a', token = '${env:HOME}'", "only one of"),
+            ("batch_rows = 0", "from 1 to 10000"),
+            ("format = 'csv'", "expected json"),
+        ):
+            with self.assertRaisesRegex(Failure, message):
+                self.node.query(f"CREATE SINK out FROM events WITH (connector = 'http', url = '{self.target.url}', {options})")
+        strict = self.start_node("weir.outbound.allow=public")
+        with self.assertRaisesRegex(Failure, "weir.outbound.allow"):
+            strict.query(f"CREATE TABLE t (n int); CREATE SINK out FROM t WITH (connector = 'http', url = '{self.target.url}')")
+
+    def test_copies_leave_the_target_alone(self):
+        """Fails if a developer's copy, or a restored cluster whose original may still run, sends a row."""
+        self.create()
+        self.insert(1, 2)
+        self.expect([1, 2])
+        file = self.node.work / "copy.sql"
+        file.write_text(f"CREATE SINK out FROM events WITH (connector = 'http', url = '{self.target.url}')")
+        self.node.command("sql", "load", file, "--schema", "dev")
+        self.eventually(lambda: len(self.node.sink_records("dev.out")), 2)
+        self.node.command("backup", "--to", self.node.work / "backup")
+        restored = self.start_node()
+        restored.command("restore", self.node.work / "backup")
+        restored.query("INSERT INTO events VALUES (3)", "ALTER SINK out RESUME")
+        self.wait_for_status("failed.*weir recovery finish", restored)
+        self.expect([1, 2])
+        restored.command("recovery", "finish")
+        restored.query("ALTER SINK out RESUME")
+        self.expect([1, 2, 3])
