@@ -230,6 +230,7 @@ class CallTest(EndpointTest):
             f"{fails} AND who = :me UNION ALL SELECT 1",
             f"WITH me AS (SELECT name FROM users WHERE name = :me) {fails} AND who IN (SELECT name FROM me)",
             f"{fails} AND who = :me OR 1 / (n - :id) >= 0 AND who = 'all'",
+            f"WITH me AS (SELECT :me AS name) {fails} AND lower(who) = (SELECT name FROM me)",
             "SELECT n FROM notes WHERE NOT (1 / (n - :id) < 0 OR who <> :me)",
             "INSERT INTO notes AS d VALUES (1, :me) ON CONFLICT (id) DO UPDATE SET n = 2"
             " WHERE 1 / (d.n - :id) > 0 AND d.who = excluded.who",

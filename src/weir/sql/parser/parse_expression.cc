@@ -128,14 +128,10 @@ bool is_plain_condition(const Expr& expr) {
   return is_plain && std::ranges::all_of(expr.operands, [](const ExprPtr& operand) { return is_plain_condition(*operand); });
 }
 
-ChainedCondition chained_condition(const Expr& expr, Span at) {
-  return {at, is_plain_condition(expr), expr.kind == Expr::Kind::kExists || expr.kind == Expr::Kind::kInQuery};
-}
-
 // `left_at` includes the parentheses of `left`.
 Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Span left_at, Level level) {
   std::vector<ChainedCondition> chain;
-  if (level <= kAndLevel && state.endpoint != nullptr) chain.push_back(chained_condition(*left, left_at));
+  if (level <= kAndLevel && state.endpoint != nullptr) chain.push_back({left_at, is_plain_condition(*left)});
   ExprPtr expr = make_expr(level == kOrLevel    ? Expr::Kind::kOr
                            : level == kAndLevel ? Expr::Kind::kAnd
                                                 : Expr::Kind::kInfix,
@@ -157,7 +153,7 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Sp
     if (level > kAndLevel) expr->words.push_back(std::move(word));
     const Span begin = in.peek().at;
     WEIR_TRY(ExprPtr right, parse_expression(in, state, above(level)));
-    if (!chain.empty()) chain.push_back(chained_condition(*right, in.since(begin)));
+    if (!chain.empty()) chain.push_back({in.since(begin), is_plain_condition(*right)});
     expr->operands.push_back(std::move(right));
   } while (level != kCompareLevel && level_of(in.peek(), in.peek(1)) == level);
   if (!chain.empty()) state.endpoint->chains.push_back(std::move(chain));

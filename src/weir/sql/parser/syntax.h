@@ -242,8 +242,7 @@ struct ParameterDeclaration {
 // An operand of AND or OR, with its parentheses.
 struct ChainedCondition {
   Span at;
-  bool is_plain = false;     // it only compares columns, literals and parameters, so it cannot fail for some rows
-  bool is_subquery = false;  // EXISTS or IN
+  bool is_plain = false;  // it only compares columns, literals and parameters, so it cannot fail for some rows
 };
 struct CreateEndpointStatement {
   Identifier name;

@@ -77,11 +77,10 @@ ValueSources sources_in(const CreateEndpointStatement& statement, Span part) {
 std::vector<Span> in_safe_order(const CreateEndpointStatement& statement, const std::vector<ChainedCondition>& chain) {
   const auto rank = [&](const ChainedCondition& one) -> size_t {
     const ValueSources sources = sources_in(statement, one.at);
-    if (one.is_plain) return 0;
-    if (!sources.has_request && (sources.has_claim || one.is_subquery)) return 1;
-    return sources.has_claim ? 2 : 3;
+    // A condition without parameters may still get a claim from WITH, a subquery or `excluded`.
+    return one.is_plain ? 0 : 1 + (sources.has_request ? 2 : 0) + (sources.has_claim ? 0 : 1);
   };
-  std::array<std::vector<Span>, 4> ranked;
+  std::array<std::vector<Span>, 5> ranked;
   for (const ChainedCondition& one : chain) ranked[rank(one)].push_back(one.at);
   std::vector<Span> ordered;
   for (const std::vector<Span>& some : ranked) ordered.insert(ordered.end(), some.begin(), some.end());
