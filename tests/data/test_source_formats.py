@@ -181,6 +181,11 @@ class SourceFormats(NodeTest):
         self.node.restart()
         self.eventually(lambda: "renamed or dropped" in self.node.psql("SELECT * FROM total").stderr)
         self.assert_rows("total", ["3|10"])
+        skipping = f"{options}, skip_offsets = '0:3'"
+        self.node.query(f"CREATE OR REPLACE SOURCE fees (id int PRIMARY KEY, fee int, later int) WITH ({skipping})")
+        change(5, cents=6)
+        self.eventually(lambda: "offset 4: field fee" in self.node.psql("SELECT * FROM total").stderr)
+        self.assert_rows("total", ["3|10"])
         self.node.query("ALTER SOURCE fees REFRESH")
         self.assert_rows("total", ["4|10"])
 

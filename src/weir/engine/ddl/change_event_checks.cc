@@ -15,18 +15,18 @@ namespace weir::engine {
 
 void note_event_columns(const sql::ResolveRequest& request, std::string_view newest_event, TimestampMs now,
                         sql::ResolvedRelation& relation) {
+  std::optional<streams::EventColumns> old;
+  if (request.previous != nullptr && !request.previous->relations.empty() &&
+      request.previous->relations.front().name == relation.name)
+    old = sql::event_columns_of(request.previous->relations.front());
   streams::EventColumns columns{now, {}};
   const Result<codec::JsonValue> event = codec::parse_json(columnar::unwrap_json(newest_event, {}));
-  for (const char* const part : {"after", "before"}) {
-    const codec::JsonValue* const row = event ? event->field(part) : nullptr;
-    if (row == nullptr || !columns.names.empty()) continue;
-    for (const codec::JsonField& field : row->fields) columns.names.push_back(field.name);
-  }
-  // A REFRESH that finds the same columns changes nothing.
-  if (request.is_refresh && request.previous != nullptr && !request.previous->relations.empty()) {
-    const std::optional<streams::EventColumns> old = sql::event_columns_of(request.previous->relations.front());
-    if (old && old->names == columns.names) columns.since_ms = old->since_ms;
-  }
+  const codec::JsonValue* row = event ? event->field("after") : nullptr;
+  // A deletion may have only the key, but REFRESH must still end the check of a dropped column.
+  if (event && request.is_refresh && (row == nullptr || row->is_null())) row = event->field("before");
+  for (size_t i = 0; row != nullptr && i < row->fields.size(); ++i) columns.names.push_back(row->fields[i].name);
+  // Only REFRESH accepts that a column is missing. One that finds the same columns changes nothing.
+  if (old && (!request.is_refresh || old->names == columns.names)) columns = *old;
   sql::set_event_columns(columns, relation);
 }
 

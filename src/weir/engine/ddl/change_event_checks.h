@@ -10,7 +10,8 @@
 
 namespace weir::engine {
 
-// Stores the columns of `newest_event`, which is empty if the topic has none, as those that later events must have.
+// Stores the columns of `newest_event`, which is empty if the topic has none, as those that later events must have. A
+// replaced source keeps those that it had.
 void note_event_columns(const sql::ResolveRequest& request, std::string_view newest_event, TimestampMs now,
                         sql::ResolvedRelation& relation);
 

@@ -48,10 +48,8 @@ std::string decoding_text(const SourceDefinition& source) {
     for (const std::string& name : format->type_names) text += "\ntype " + name;
     if (format->follows_versions) text += "\nfollows " + format->value_subject("") + " " + format->key_subject("");
     if (format->value_reader != nullptr) text += "\nvalues " + reader_schema_text(*format->value_reader);
-    if (const std::optional<EventColumns>& columns = format->event_columns) {
-      text += fmt::format("\nsince {}", columns->since_ms);
-      for (const std::string& name : columns->names) text += fmt::format(" {} {}", name.size(), name);
-    }
+    const EventColumns required = format->event_columns.value_or(EventColumns());
+    for (const std::string& name : required.names) text += fmt::format("\nevent {}", name);
     if (format->key_reader != nullptr) text += "\nkeys " + reader_schema_text(*format->key_reader);
   }
   if (source.table_start != nullptr) text += " start " + source.table_start->text();

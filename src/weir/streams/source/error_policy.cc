@@ -10,6 +10,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/late/origin.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/topic_consumer.h"
 
 namespace weir::streams {
@@ -43,6 +44,8 @@ bool has_error_action(const SourceDefinition& source, ErrorPolicy::Action action
 
 std::string error_policy_text(const SourceDefinition& source) {
   std::string late = source.late_topic.empty() ? "" : "\nlate records of " + source.name;
+  if (source.format != nullptr && source.format->event_columns)
+    late += fmt::format("\nchecks since {}", source.format->event_columns->since_ms);
   if (source.on_error == nullptr) return late;
   if (source.on_error->action == ErrorPolicy::Action::kStop)
     return late + "\nstops except " + skip_offsets_text(source.on_error->skipped);
