@@ -93,6 +93,17 @@ class HttpSink(NodeTest):
         self.node.query("ALTER SINK out RESUME")
         self.expect([1, 2, 3, 4, 5, 7, 8, 9, 10, 11])
 
+    def test_split_survives_a_restart(self):
+        """Fails if rows that were accepted in a half are sent again in the whole, which has another key."""
+        self.target.respond = lambda items: (422, {}) if {"n": 7} in items else None
+        self.insert(1, 10)
+        self.create("on_error = 'stop'")
+        self.wait_for_status("failed.*HTTP status 422")
+        self.expect(range(1, 7))
+        self.target.respond = lambda _: None
+        self.node.restart()
+        self.expect(range(1, 11))
+
     def test_changes(self):
         self.node.query("CREATE TABLE stock (id int PRIMARY KEY, n int); INSERT INTO stock VALUES (1, 5)")
         self.create(body="FROM stock")

@@ -57,7 +57,7 @@ std::string effect_text(const RecoveryEffect& effect) {
     case kLacksOutput: return fmt::format("has lost its output at {}", records);
     case kLacksInput: return fmt::format("lacks the records that {} had", effect.topic);
     case kMayDiffer: return fmt::format("may repeat or retract the last changes of {}", effect.topic);
-    case kStopped: return "stopped, because its target has other rows; SHOW CONNECTORS has the remedy";
+    case kStopped: return "stopped, because its target may have other rows; SHOW CONNECTORS has the remedy";
     case kKeepsRows: return "continues, and its target keeps the rows that the original has written";
     case kReadsAgain: return "reads its tables again";
     case kMaySkip: return "may skip or repeat the last lines that the original has read";

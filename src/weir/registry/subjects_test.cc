@@ -35,9 +35,9 @@ TEST(Subjects, ignore_the_writes_of_redpanda_that_lost_a_race) {
     return SchemasRecord{fmt::format(R"({{"keytype":"SCHEMA","seq":{},"subject":"s","version":{},"magic":1}})", seq, number),
                          avro_version("s", number, id, "int").value};
   };
-  const Subjects subjects = after_records({written(0, 1, 1), written(0, 1, 7), written(2, 2, 2)});
+  Subjects subjects = after_records({written(0, 1, 1), written(0, 1, 7), written(2, 2, 2)});
   EXPECT_EQ(listing_of(subjects), "s/1=1 s/2=2");
-  EXPECT_EQ(listing_of(after_records({{written(0, 1, 1).key, std::nullopt}}, subjects)), "s/2=2");
+  EXPECT_EQ(listing_of(after_records({{written(0, 1, 1).key, std::nullopt}}, std::move(subjects))), "s/2=2");
 }
 
 // Property: records have the bytes of docs/formats/schemas.md. Fails if a key is spelled differently, so that compaction would

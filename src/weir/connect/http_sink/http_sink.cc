@@ -77,7 +77,10 @@ class HttpSink final : public SinkConnector {
   HttpSink(Context& context, SinkRows rows, HttpSinkOptions options)
       : context_(context), rows_(std::move(rows)), options_(std::move(options)) {}
 
-  void continue_from(PartialCommit& partial) override { partial_ = &partial; }
+  void continue_from(PartialCommits& commits) override {
+    commits_ = &commits;
+    partial_ = &commits.partial();
+  }
 
   Task<Result<std::string>> check(bool, runtime::StopToken) override {
     WEIR_CO_CHECK(co_await prepare_client());
@@ -93,45 +96,41 @@ class HttpSink final : public SinkConnector {
   }
 
   Task<Result<void>> begin(SinkCommit commit, runtime::StopToken stop) override {
-    if (partial_->id != commit.progress.id) *partial_ = {.id = commit.progress.id, .rows = 0, .rejected = {}};
     position_ = 0;
     if (!commit.starts_over || rows_.is_append_only || options_.format == RequestFormat::kBulk) co_return Result<void>();
-    const std::vector items{std::string(kTruncateItem)};
-    WEIR_CO_CHECK(co_await deliver(items, position_++, std::move(stop)));
-    if (!partial_->rejected.contains(0)) co_return Result<void>();
-    co_return fail(ErrorCode::kInvalidConfig,
-                   fmt::format("the target rejected {}: {}", kTruncateItem, partial_->rejected.at(0).message()));
+    if (partial_->rows <= position_++) {
+      const std::vector items{RequestItem{std::string(kTruncateItem)}};
+      const Result<void> sent = co_await post(items, 0, std::move(stop));
+      if (!sent) co_return fail(sent.error().within(fmt::format("cannot send {}", kTruncateItem)));
+      partial_->rows = position_;
+    }
+    co_return Result<void>();
   }
 
+  // Rejected rows go to the writer at once, so that a sink that stops for them sends no later row.
   Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) override {
-    std::vector<RejectedRow> rejected;
-    Block block;
+    std::vector<RequestItem> block;
+    int64_t block_bytes = 0;
     for (uint32_t row = 0; row < rows->rows; ++row) {
-      for (int64_t copy = 0; copy < std::abs(rows->weight(row)); ++copy) {
-        const std::string id = fmt::format("{}-{}", partial_->id, position_ + block.items.size());
-        std::string item = request_item(options_.format, rows_, *rows, row, id);
-        const auto bytes = std::ssize(item) + 2;  // with a separator, or a share of the brackets
-        if (std::ssize(block.items) == options_.batch_rows || block.bytes + bytes > options_.batch_bytes)
-          WEIR_CO_CHECK(co_await send_block(std::exchange(block, {}), &rejected, stop));
-        if (!rejected.empty() && !rows_.skips_rejected_rows) co_return rejected;
-        block.items.push_back(std::move(item));
-        block.rows.push_back(row);
-        block.bytes += bytes;
+      for (int64_t copy = 0; copy < std::abs(rows->weight(row)); ++copy, ++position_) {
+        RequestItem item{request_item(options_.format, rows_, *rows, row, fmt::format("{}-{}", partial_->id, position_)), row};
+        const auto bytes = std::ssize(item.text) + 2;  // with a separator, or a share of the brackets
+        if (std::ssize(block) == options_.batch_rows || block_bytes + bytes > options_.batch_bytes) {
+          WEIR_CO_CHECK(co_await deliver(rows, block, position_ - block.size(), stop));
+          block.clear();
+          block_bytes = 0;
+        }
+        block.push_back(std::move(item));
+        block_bytes += bytes;
       }
     }
-    WEIR_CO_CHECK(co_await send_block(std::move(block), &rejected, stop));
-    co_return rejected;
+    WEIR_CO_CHECK(co_await deliver(rows, block, position_ - block.size(), stop));
+    co_return std::vector<RejectedRow>();
   }
 
   Task<Result<void>> commit(runtime::StopToken) override { co_return Result<void>(); }
 
  private:
-  struct Block {
-    std::vector<std::string> items;
-    std::vector<uint32_t> rows;  // of each item, in the batch
-    int64_t bytes = 0;
-  };
-
   Task<Result<void>> prepare_client() {
     std::vector<http::Field> headers = options_.headers;
     WEIR_CO_TRY(const std::string password, co_await context_.resolve_secret(options_.password));
@@ -147,49 +146,52 @@ class HttpSink final : public SinkConnector {
     co_return Result<void>();
   }
 
-  Task<Result<void>> send_block(Block block, std::vector<RejectedRow>* rejected, runtime::StopToken stop) {
-    const uint64_t first = std::exchange(position_, position_ + block.items.size());
-    WEIR_CO_CHECK(co_await deliver(block.items, first, std::move(stop)));
-    for (auto one = partial_->rejected.lower_bound(first); one != partial_->rejected.end() && one->first < position_; ++one)
-      rejected->push_back({block.rows[one->first - first], one->second});
-    co_return Result<void>();
-  }
-
   // Sends the items that an earlier attempt has not delivered. `first` is the position of the first one in the commit. Rejected
-  // items are found by halving. A later attempt halves in the same way, so that a repeated request has the same key.
-  Task<Result<void>> deliver(std::span<const std::string> items, uint64_t first, runtime::StopToken stop) {
+  // items are found by halving. Each split is durable before a half is sent, because the whole has another key.
+  Task<Result<void>> deliver(const columnar::Batch* rows, std::span<const RequestItem> items, uint64_t first,
+                             runtime::StopToken stop) {
     const uint64_t end = first + items.size();
-    if (items.empty() || end <= partial_->rows || (!partial_->rejected.empty() && !rows_.skips_rejected_rows))
-      co_return Result<void>();
-    if (first >= partial_->rows) {
+    const SplitRequest split = partial_->split;
+    const bool is_split = first < partial_->rows || (first == split.first && split.count > 0 && items.size() >= split.count);
+    if (!items.empty() && !is_split) {
       const Result<void> sent = co_await post(items, first, stop);
       if (!sent && sent.error().code() != ErrorCode::kInvalidRecord)
         co_return fail(sent.error().within("POST to " + options_.url.authority));
-      if (sent || items.size() == 1) {
-        if (!sent) partial_->rejected.emplace(first, sent.error());
+      if (!sent && items.size() == 1) partial_->rejected.emplace(first, RejectedRow{items.front().row, sent.error()});
+      if (sent || items.size() == 1)
         partial_->rows = end;
-        co_return Result<void>();
-      }
+      else
+        partial_->split = {first, items.size()};
     }
+    const bool has_rejected_rows = !partial_->rejected.empty() && partial_->rejected.begin()->first < end;
+    if (items.empty() || (end <= partial_->rows && !has_rejected_rows)) co_return Result<void>();
+    WEIR_CO_CHECK(co_await commits_->store_partial(rows, stop));
+    if (end <= partial_->rows) co_return Result<void>();
     const size_t half = items.size() / 2;
-    WEIR_CO_CHECK(co_await deliver(items.first(half), first, stop));
-    co_return co_await deliver(items.subspan(half), first + half, std::move(stop));
+    WEIR_CO_CHECK(co_await deliver(rows, items.first(half), first, stop));
+    co_return co_await deliver(rows, items.subspan(half), first + half, std::move(stop));
   }
 
-  Task<Result<void>> post(std::span<const std::string> items, uint64_t first, runtime::StopToken stop) {
+  Task<Result<void>> post(std::span<const RequestItem> items, uint64_t first, runtime::StopToken stop) {
     const runtime::Environment& env = context_.env();
     http::Request request{
         .method = "POST", .target = options_.url.target, .fields = headers_, .body = request_body(options_.format, items)};
     request.fields.push_back({"idempotency-key", fmt::format("{}-{}-{}", partial_->id, first, items.size())});
     const http::RequestLimits limits{Deadline::at(env.executor.now() + options_.timeout), kHttpSinkConnectTimeout,
                                      kHttpSinkResponseBytesMax, std::move(stop)};
-    WEIR_CO_TRY(const http::Response response, co_await client_->send(std::move(request), limits));
+    const Result<http::Response> received = co_await client_->send(std::move(request), limits);
+    // A proxy or a server that is restarting may garble a response.
+    if (!received && received.error().code() == ErrorCode::kMalformedFrame)
+      co_return fail(ErrorCode::kUnavailable, received.error().message());
+    if (!received) co_return fail(received.error());
+    const http::Response& response = *received;
     const Result<void> accepted = check_response_status(response);
     if (!accepted) partial_->retry_at = env.executor.now() + http::requested_delay(response, env.clock.wall_ms());
     if (!accepted || options_.format != RequestFormat::kBulk) co_return accepted;
     const auto parse = [&] { return rejected_bulk_items(response.body, items.size()); };
     WEIR_CO_TRY(auto rejected, co_await env.offload.run(env.executor, parse));
-    for (auto& [index, error] : rejected) partial_->rejected.emplace(first + index, std::move(error));
+    for (auto& [index, error] : rejected)
+      partial_->rejected.emplace(first + index, RejectedRow{items[index].row, std::move(error)});
     co_return Result<void>();
   }
 
@@ -198,8 +200,9 @@ class HttpSink final : public SinkConnector {
   const HttpSinkOptions options_;
   std::vector<http::Field> headers_;  // with their secrets
   std::unique_ptr<http::Client> client_;
+  PartialCommits* commits_ = nullptr;
   PartialCommit* partial_ = nullptr;
-  uint64_t position_ = 0;  // of the next block in the open commit
+  uint64_t position_ = 0;  // of the next item in the open commit
 };
 
 }  // namespace

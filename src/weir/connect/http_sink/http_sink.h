@@ -1,6 +1,6 @@
 // The sink connector "http": posts rows in order and at least once, one request at a time (docs/http-sink.md).
 //
-// Invariants: the rows of a request and its Idempotency-Key depend only on the sealed commit and on the options.
+// Invariants: the rows of a request and its Idempotency-Key depend only on the sealed commit, its stored splits and the options.
 #pragma once
 
 #include "weir/connect/sink/sink_factory.h"

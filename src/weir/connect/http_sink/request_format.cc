@@ -37,10 +37,10 @@ std::string request_item(RequestFormat format, const SinkRows& sink, const colum
   return json.insert(1, fmt::format(R"("_op":"{}"{})", is_deleted ? "delete" : addition, values.empty() ? "" : ","));
 }
 
-std::string request_body(RequestFormat format, std::span<const std::string> items) {
+std::string request_body(RequestFormat format, std::span<const RequestItem> items) {
   const bool is_array = format == RequestFormat::kJson;
   std::string body = is_array ? "[" : "";
-  for (const std::string& item : items) body.append(item).push_back(is_array ? ',' : '\n');
+  for (const RequestItem& item : items) body.append(item.text).push_back(is_array ? ',' : '\n');
   if (is_array) body.back() = ']';
   return body;
 }

@@ -17,13 +17,18 @@ namespace weir::connect {
 // kBulk is the bulk API of OpenSearch and Elasticsearch.
 enum class RequestFormat : uint8_t { kJson, kNdjson, kBulk };
 
+struct RequestItem {
+  std::string text;
+  uint32_t row = 0;  // in its batch
+};
+
 // The first item of a changing sink that starts over.
 inline constexpr std::string_view kTruncateItem = R"({"_op":"truncate"})";
 
 // Encodes one copy of a row. `id` identifies it if the sink has no key.
 std::string request_item(RequestFormat format, const SinkRows& sink, const columnar::Batch& rows, uint32_t row,
                          std::string_view id);
-std::string request_body(RequestFormat format, std::span<const std::string> items);
+std::string request_body(RequestFormat format, std::span<const RequestItem> items);
 const char* content_type_of(RequestFormat format);
 
 // Errors: kUnavailable if the request should be repeated; kInvalidRecord if the server has rejected at least one of its items;

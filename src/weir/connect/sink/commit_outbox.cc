@@ -298,10 +298,18 @@ columnar::Batch CommitOutbox::read(uint64_t& position) {
   return merged.finish();
 }
 
+void CommitOutbox::set_split(SplitRequest split) {
+  WEIR_ASSERT(!sealed_id_.empty(), state_.number);
+  if (split.first == state_.split.first && split.count == state_.split.count) return;
+  state_.split = split;
+  is_rebased_ = has_new_metadata_ = true;
+}
+
 void CommitOutbox::acknowledge() {
   WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_, state_.number);
   previous_id_ = std::exchange(sealed_id_, {});
   state_.acknowledged_number = state_.number;
+  state_.split = {};
   state_.rejected_rows += std::exchange(commit_rejected_rows_, 0);
   state_.suppressed_changes += std::exchange(commit_suppressed_changes_, 0);
   state_.unsent_chunk = state_.open_chunk;

@@ -125,6 +125,9 @@ class CommitOutbox {
   // Call it before the target commits, because open() may be the first to learn of the commit.
   void set_rejected_rows(uint64_t rows) { commit_rejected_rows_ = rows; }
   void set_suppressed_changes(uint64_t changes) { commit_suppressed_changes_ = changes; }
+  // Of the sealed commit. After a change, the commit is not ready() until an epoch has made it durable.
+  SplitRequest split() const { return state_.split; }
+  void set_split(SplitRequest split);
   void acknowledge();
   // Notified when a commit is ready.
   runtime::WaitQueue& wakeups() { return wakeups_; }
@@ -157,6 +160,7 @@ class CommitOutbox {
     uint64_t suppressed_changes = 0;
     int64_t followed_recovery = 0;
     uint64_t keeps_other_rows = 0;
+    SplitRequest split;
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }
@@ -191,7 +195,7 @@ class CommitOutbox {
   int64_t required_recovery_ = 0;
   std::string nonce_;  // empty until open()
   std::optional<uint64_t> unsynced_epoch_;
-  bool is_rebased_ = false;  // the sealed commit has a new `previous_id_`, which no epoch has yet
+  bool is_rebased_ = false;  // the sealed commit has a new `previous_id_` or split, which no epoch has yet
   size_t moved_bytes_ = 0;   // in this epoch
   uint64_t progress_ = 0;
   uint64_t furthest_chunk_ = 0;  // that the writer has read

@@ -202,7 +202,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   WEIR_CO_TRY(std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
   const auto create_spill_file = [this] { return runtime::create_temporary_file(context_.env().disk, sink_.spill_dir()); };
   connector->limit_memory(sink_.connector_bytes_max(), {create_spill_file, sink_.spill_max()});
-  connector->continue_from(partial_);
+  connector->continue_from(*this);
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   const bool was_new = outbox.is_new();
   WEIR_CO_TRY(SinkTarget target, co_await connector->open(was_new, stop));
@@ -290,6 +290,8 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   batch_started_at_ = context_.env().executor.now();
   SinkCommit described = with_target_history(commit, sink_.outbox(), job_.dataflow_status(sink_.name()).issues);
+  if (const SplitRequest split = sink_.outbox().split(); partial_.id != commit.progress.id)
+    partial_ = {.id = commit.progress.id, .rows = split.first, .split = split, .rejected = {}};
   WEIR_CO_CHECK(co_await connector->begin(std::move(described), stop));
   WEIR_CO_TRY(uint64_t dead_letters, co_await run_pass(connector, Pass::kWrite, stop));
   WEIR_CO_TRY(const bool has_skipped_rows, co_await connector->finish_writes());
@@ -297,7 +299,7 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
     WEIR_CO_TRY(const uint64_t skipped, co_await run_pass(connector, Pass::kFindSkipped, stop));
     dead_letters += skipped;
   }
-  sink_.outbox().set_rejected_rows(dead_letters);
+  sink_.outbox().set_rejected_rows(dead_letters + partial_.dead_letters);
   sink_.outbox().set_suppressed_changes(connector->suppressed_changes());
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   const std::optional<SinkCommit> sealed = sink_.outbox().ready();
@@ -306,6 +308,20 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
   batch_started_at_.reset();
   sink_.set_connector_bytes(connector->memory_bytes());
   sink_.outbox().acknowledge();
+  co_return Result<void>();
+}
+
+Task<Result<void>> ConnectorSinkWriter::store_partial(const columnar::Batch* rows, runtime::StopToken stop) {
+  std::vector<RejectedRow> rejected;
+  rejected.reserve(partial_.rejected.size());
+  for (const auto& [position, row] : partial_.rejected) rejected.push_back(row);
+  if (!rejected.empty()) WEIR_CO_CHECK(co_await send_dead_letters(rows, std::move(rejected), stop));
+  partial_.dead_letters += std::exchange(partial_.rejected, {}).size();
+  CommitOutbox& outbox = sink_.outbox();
+  outbox.set_split(partial_.split);
+  job_.wake();
+  while (!outbox.ready()) WEIR_CO_CHECK(co_await outbox.wakeups().wait(context_.env().executor, Deadline::never(), stop));
+  batch_started_at_ = context_.env().executor.now();
   co_return Result<void>();
 }
 

@@ -31,7 +31,7 @@ class Job;
 
 namespace weir::connect {
 
-class ConnectorSinkWriter final : public streams::SinkWriter {
+class ConnectorSinkWriter final : public streams::SinkWriter, private PartialCommits {
  public:
   // All arguments outlive the writer.
   ConnectorSinkWriter(Context& context, client::Cluster& cluster, ConnectorSink& sink, streams::Job& job);
@@ -47,6 +47,8 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
  private:
   enum class Pass : uint8_t { kWrite, kFindSkipped };
 
+  PartialCommit& partial() override { return partial_; }
+  runtime::Task<Result<void>> store_partial(const columnar::Batch* rows, runtime::StopToken stop) override;
   // Returns only with an error.
   runtime::Task<Result<void>> write_all(runtime::StopToken stop);
   // Applies recover_target().

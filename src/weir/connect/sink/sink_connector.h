@@ -59,12 +59,31 @@ struct RejectedRow {
   Error error;
 };
 
+// A request that the target has rejected, and that is sent in halves instead. Positions count the copies of a commit's rows.
+struct SplitRequest {
+  uint64_t first = 0;  // the rows before it are delivered, or are dead letters
+  uint64_t count = 0;  // 0 if no request of the commit was split
+};
+
 // How far a commit has been delivered to a target that stores no progress. It outlives a connector, but not its writer.
 struct PartialCommit {
   std::string id;
-  uint64_t rows = 0;                   // delivered or rejected, counting each copy
-  std::map<uint64_t, Error> rejected;  // by position among those rows
-  MonoTime retry_at = {};              // the target has asked for no request before this time
+  uint64_t rows = 0;                         // delivered or rejected
+  SplitRequest split = {};                   // the last one
+  std::map<uint64_t, RejectedRow> rejected;  // by position, until they are stored
+  uint64_t dead_letters = 0;
+  MonoTime retry_at = {};  // the target has asked for no request before this time
+};
+
+class PartialCommits {
+ public:
+  // That of the open commit.
+  virtual PartialCommit& partial() = 0;
+  // Writes its rejected rows, which are part of `rows`, as dead letters, and then makes its `split` durable.
+  virtual runtime::Task<Result<void>> store_partial(const columnar::Batch* rows, runtime::StopToken stop) = 0;
+
+ protected:
+  ~PartialCommits() = default;
 };
 
 class SinkConnector {
@@ -104,7 +123,7 @@ class SinkConnector {
   virtual void limit_memory(size_t bytes, const streams::SpillOptions& spill) {}
   virtual size_t memory_bytes() const { return 0; }
   // Called before open().
-  virtual void continue_from(PartialCommit& partial) {}
+  virtual void continue_from(PartialCommits& commits) {}
   // A problem that did not prevent the last open() or commit(). Empty if there is none.
   virtual std::string warning() const { return {}; }
 };

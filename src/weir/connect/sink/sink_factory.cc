@@ -76,8 +76,7 @@ SinkRows rows_of(const streams::SinkDefinition& sink) {
           .is_append_only = sink.connector->is_append_only && !follows_retractions,
           .can_resume = sink.connector->can_resume,
           .has_states = sink.writes_expired_rows && !writes_only_net_changes(sink),
-          .keeps_deleted_rows = sink.keeps_deleted_rows,
-          .skips_rejected_rows = !sink.connector->dead_letter_topic.empty()};
+          .keeps_deleted_rows = sink.keeps_deleted_rows};
 }
 
 Result<CommitPolicy> commit_policy_of(const streams::SinkDefinition& sink) {

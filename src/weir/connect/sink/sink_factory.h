@@ -30,7 +30,6 @@ struct SinkRows {
   bool can_resume = false;                 // from SinkProgress::offsets, unless the target replaces its rows
   bool has_states = false;                 // a commit has successive states, so a key or a row is unique only in its batch
   bool keeps_deleted_rows = false;         // requires a key
-  bool skips_rejected_rows = false;        // otherwise the first one stops the sink
 
   // Identifies how the sink stores and writes its rows. A sink must be rebuilt if it changes.
   std::string layout_text() const;
