@@ -44,8 +44,9 @@ TEST(CopyRules, drops_a_partial_last_batch) {
 // Compaction must count neither as a difference nor as equality.
 TEST(CopyRules, compares_the_records_that_remain) {
   codec::Codecs codecs;
-  const auto compare = [&](std::string_view a, std::string_view b) {
-    const auto result = *compare_batches(views_of(lettered_batch(0, a)), views_of(lettered_batch(0, b)), codecs);
+  const auto compare = [&](std::string_view a, std::string_view b, int64_t producer = 1) {
+    const auto result =
+        *compare_batches(views_of(lettered_batch(0, a, producer)), views_of(lettered_batch(0, b, producer)), codecs);
     return std::string(result.differs ? "differs" : result.equal_end == kNoOffset ? "unknown" : "equal");
   };
   EXPECT_EQ(compare("abc", "abc"), "equal");
@@ -53,11 +54,12 @@ TEST(CopyRules, compares_the_records_that_remain) {
   EXPECT_EQ(compare("a..", "..c"), "unknown");
   EXPECT_EQ(compare("abc", "....."), "unknown");
   EXPECT_EQ(compare("abc", "a.x"), "differs");
-  EXPECT_EQ(compare("abc", ".b"), "differs");
-  // The source may group the same records differently.
-  EXPECT_EQ(compare("abc", "ab"), "unknown");
-  EXPECT_EQ(compare("abc", "abcd"), "equal");
-  EXPECT_EQ(compare("abc", "axcd"), "differs");
+  EXPECT_EQ(compare("abc", "ab"), "differs");
+  // The source may group the records differently if they have no producer.
+  EXPECT_EQ(compare("abc", "ab", -1), "unknown");
+  EXPECT_EQ(compare("abc", "abcd", -1), "equal");
+  EXPECT_EQ(compare("abc", "axcd", -1), "differs");
+  EXPECT_EQ(compare("abc", ".b", -1), "differs");
 }
 
 // An error of one offset would keep a diverged record or remove a common one.
