@@ -28,7 +28,8 @@ class HttpSink(NodeTest):
         self.eventually(lambda: [item["n"] for item in self.target.items()], list(numbers))
 
     def wait_for_status(self, pattern, node=None):
-        self.eventually(lambda: re.sub(f"(?s).*{pattern}.*", "found", "".join((node or self.node).query("SHOW CONNECTORS"))), "found")
+        query = (node or self.node).query
+        self.eventually(lambda: re.sub(f"(?s).*{pattern}.*", "found", "".join(query("SHOW CONNECTORS"))), "found")
 
     def test_example_of_the_manual(self):
         token = self.node.work / "token"

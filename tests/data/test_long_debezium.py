@@ -35,7 +35,8 @@ class Debezium(NodeTest):
         node = self.migrate("(id int PRIMARY KEY, fee int)", schemas=False)
         node.query(
             "ALTER SOURCE fees REFRESH",
-            f"CREATE OR REPLACE SOURCE fees (id int PRIMARY KEY, fee int, cents int) WITH (topic = '{TOPIC}', format = 'debezium')",
+            "CREATE OR REPLACE SOURCE fees (id int PRIMARY KEY, fee int, cents int)"
+            f" WITH (topic = '{TOPIC}', format = 'debezium')",
             "CREATE OR REPLACE MATERIALIZED VIEW total AS SELECT count(*) AS n, sum(coalesce(fee, cents)) AS fee FROM fees",
         )
         self.eventually(lambda: node.query("SELECT * FROM total"), ["4|16"])

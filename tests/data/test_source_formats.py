@@ -190,7 +190,7 @@ class SourceFormats(NodeTest):
         self.assert_rows("total", ["4|10"])
 
     def test_connect_schemas_in_plain_records(self):
-        """Fails if a decimal, a date or a timestamp stays encoded, with or without a key, or next to a record without a schema."""
+        """Fails if a decimal, a date or a timestamp stays encoded, with or without a key, also among records without schemas."""
         logical = "org.apache.kafka.connect.data."
         fields = [field("total", "bytes", logical + "Decimal", scale="2"), field("due", "int32", logical + "Date")]
         fields += [field("sent", "int64", logical + "Timestamp"), field("note", "string")]

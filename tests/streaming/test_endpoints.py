@@ -184,7 +184,7 @@ class CallTest(EndpointTest):
         self.assertEqual(self.call("/best_sellers"), UNAVAILABLE)
 
     def test_callers_stay_apart(self):
-        """Fails if a token is stored, if a caller can replace another's row, or if a changed table redirects or exposes a column."""
+        """Fails if a token is stored, a caller can replace another's row, or a changed table redirects or exposes a column."""
         self.start(
             "CREATE TABLE notes (id int PRIMARY KEY, who text, n int);"
             "CREATE ENDPOINT raw (doc text FROM BODY) AS INSERT INTO notes VALUES (9, :doc);"

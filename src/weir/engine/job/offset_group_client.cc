@@ -12,6 +12,13 @@ namespace {
 
 std::string offset_metadata_of(std::string_view publisher) { return fmt::format("{}{}", kSqlOffsetMarker, publisher); }
 
+Task<Result<void>> commit_on_lane(client::Cluster* cluster, runtime::Endpoint coordinator, rpc::Lane lane,
+                                  const client::Committer* committer, const client::CommittedOffsets* offsets,
+                                  client::Patience patience) {
+  WEIR_CO_TRY(const client::ConnectionPtr own, co_await cluster->connection(coordinator, lane, patience));
+  co_return co_await client::commit_offsets(own, *committer, *offsets, patience);
+}
+
 }  // namespace
 
 // A process that has joined a group continues the offsets that it published under its own name.
@@ -55,9 +62,8 @@ Task<Result<void>> OffsetGroupClient::write(std::string object, client::Committe
   for (auto& [key, committed] : offsets) committed.metadata = offset_metadata_of(context_.options.publisher);
   if (offsets == group.offsets) co_return Result<void>();
   const client::Committer committer{.group = group.id, .member_id = {}, .instance_id = {}};
-  const auto commit = [&](client::ConnectionPtr coordinator, client::Patience once) -> Task<Result<void>> {
-    WEIR_CO_TRY(const client::ConnectionPtr own, co_await context_.cluster.connection(coordinator->peer(), lane_, once));
-    co_return co_await client::commit_offsets(own, committer, offsets, once);
+  const auto commit = [&](const client::ConnectionPtr& coordinator, const client::Patience& once) {
+    return commit_on_lane(&context_.cluster, coordinator->peer(), lane_, &committer, &offsets, once);
   };
   WEIR_CO_CHECK(co_await client::ask_coordinator<void>(context_.cluster, group.id, patience, commit));
   if (obsolete.empty()) co_return Result<void>();

@@ -8,7 +8,8 @@
 namespace weir::engine {
 
 Task<Result<void>> QueryService::wait_for_session_writes(std::string table, const Request* request, QueryControl* control) {
-  const std::vector<std::string> relations(1, std::move(table));
+  std::vector<std::string> relations;
+  relations.push_back(std::move(table));
   co_return co_await wait_for_own_writes(&context_, deployment_, request, &relations, control);
 }
 
