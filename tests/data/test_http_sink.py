@@ -1,8 +1,10 @@
 """Sinks with connector = 'http'."""
 
+import base64
 import re
 import threading
 
+from support.certificates import make_certificate
 from support.http_target import HttpTarget
 from support.node import NodeTest
 from support.server import ROOT
@@ -42,6 +44,46 @@ class HttpSink(NodeTest):
         token.write_text("new\n")
         self.node.query("INSERT INTO clicks VALUES (2, NULL)")
         self.eventually(lambda: [one[2]["Authorization"] for one in self.target.requests], ["Bearer old"] * 2 + ["Bearer new"])
+
+    def test_tls(self):
+        """Fails if a row is sent to a server whose certificate is untrusted or has another name, or is lost meanwhile."""
+        certificate, key = make_certificate(self.node.work, "server", "DNS:localhost")
+        other, _ = make_certificate(self.node.work, "other", "DNS:localhost")
+        self.target = self.enterContext(HttpTarget(certificate, key))
+        self.insert(1, 2)
+        by_address, by_name = self.target.url, self.target.url.replace("127.0.0.1", "localhost")
+        for self.target.url, options in (
+            (by_name, ""),
+            (by_name, f"ca_file = '{other}'"),
+            (by_address, f"ca_file = '{certificate}'"),
+        ):
+            self.node.query("DROP SINK IF EXISTS out")
+            self.create(options)
+            self.wait_for_status("retrying.*certificate")
+        self.assertEqual(self.target.requests, [])
+        self.target.url = by_name
+        self.create(f"ca_file = '{certificate}'")
+        self.expect([1, 2])
+        self.insert(3, 3)
+        self.expect([1, 2, 3])
+        self.assertEqual(len({port for _, port, *_ in self.target.requests}), 1)
+
+    def test_basic_authentication(self):
+        """Fails if the login is encoded wrongly, a changed password is not read after a 401, or a password is disclosed."""
+        secret = self.node.work / "password"
+        secret.write_text("hunter2\n")
+        self.target.respond = lambda _: (401, {"WWW-Authenticate": 'Basic realm="in"'})
+        self.create(f"username = 'zoë', password = '${{file:{secret}}}'")
+        self.insert(1, 2)
+        self.wait_for_status("retrying.*401")
+        secret.write_text("größe: 1\n")
+        logins = [base64.b64encode(f"zoë:{password}".encode()).decode() for password in ("hunter2", "größe: 1")]
+        self.eventually(lambda: self.target.requests[-1][2]["Authorization"], f"Basic {logins[1]}")
+        self.target.respond = lambda _: None
+        self.node.query("ALTER SINK out RESUME")
+        self.expect([1, 2])
+        self.assertEqual(self.target.requests[0][2]["Authorization"], f"Basic {logins[0]}")
+        self.assertNotRegex(self.node.log + str(self.node.objects()), "|".join(map(re.escape, ["hunter2", "größe", *logins])))
 
     def test_order_and_retries(self):
         """Fails if a retry repeats an acknowledged request, changes its key, or ignores Retry-After."""

@@ -13,6 +13,8 @@ from compat import identity
 from lake_support import MinioTest
 from registry_support import Client, record
 from streaming.alert_receiver import Receiver
+from support.certificates import make_certificate
+from support.http_target import HttpTarget
 from support.node import SqlRunner
 from support.ports import free_ports
 from support.waiting import WAIT_SECONDS, Failure
@@ -137,6 +139,24 @@ class Proxy(MinioTest):
             self.assertIn("407; check the user", self.notify(url))
         self.use_proxy(f"weir.outbound.proxy.url=http://weir:wrong@127.0.0.1:{self.proxy.port}")
         self.assertIn("; check the user", self.notify(self.receiver.url))
+
+    def test_http_sinks(self):
+        """Property: HTTP sinks use the proxy, and retry if it rejects their login. Fails if a target gets its password."""
+        certificate, key = make_certificate(self.directory, "target", "IP:127.0.0.1")
+        plain, secure = self.enterContext(HttpTarget()), self.enterContext(HttpTarget(certificate, key))
+        self.use_proxy(f"weir.outbound.proxy.url=http://127.0.0.1:{self.proxy.port}")
+        self.node.query("CREATE TABLE t (n int); INSERT INTO t VALUES (1)")
+        for name, target, options in (("plain", plain, ""), ("secure", secure, f", ca_file = '{certificate}'")):
+            self.node.query(f"CREATE SINK {name} FROM t WITH (connector = 'http', url = '{target.url}/in'{options})")
+            self.eventually(lambda name=name: self.node.objects()[name]["connector"]["state"], "retrying")
+        # For the plain request, Tinyproxy resets the connection after its response, because it has not read the body.
+        self.assertIn("407; check the user", self.node.objects()["secure"]["connector"]["last_error"])
+        self.assertEqual(plain.requests + secure.requests, [])
+        self.use_proxy()
+        for target in (plain, secure):
+            self.eventually(target.items, [{"n": 1}])
+            self.assertNotIn("Proxy-Authorization", target.requests[0][2])
+        self.assertEqual(set(self.proxied()), {f"POST {plain.url}/in", f"CONNECT 127.0.0.1:{secure.server_port}"})
 
     def test_rules_and_exclusions(self):
         """Property: the rules apply to the destination, not to the proxy. Fails if it sees a denied or an excluded request."""

@@ -2,6 +2,7 @@
 
 import http.server
 import json
+import ssl
 import threading
 import time
 
@@ -9,9 +10,13 @@ import time
 class HttpTarget(http.server.ThreadingHTTPServer):
     """`respond(items)` returns a status and headers, or None to accept. With the status 0, it accepts and sends no response."""
 
-    def __init__(self):
+    def __init__(self, certificate=None, key=None):
         super().__init__(("127.0.0.1", 0), Session)
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self.server_port}"
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(certificate, key)
+            self.socket = context.wrap_socket(self.socket, server_side=True)
         self.respond = lambda items: None
         self.requests = []  # (time, port of the client, headers, items, status)
         self.accepted = {}  # the items of each key
