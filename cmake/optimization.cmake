@@ -19,12 +19,14 @@ weir_optimize(pgwire -Oz -O2 connection extended messages plan_cache results ses
 weir_optimize(cli -O0 -O2 consume[a-z_]* format[a-z_]* input_[a-z_]* line_[a-z_]* produce[a-z_]* record_[a-z_]* dump/.*)
 weir_optimize(connect -Oz -O2
   source_task source_connector file/file_source file/record_reader file/record_splitter
-  cdc/change_decoder cdc/events cdc/pgoutput cdc/row_counts cdc/snapshot cdc/stale_keys cdc/table_reader cdc/values
+  cdc/change_recorder cdc/events cdc/row_counts cdc/snapshot cdc/stale_keys cdc/values cdc/mysql/binlog_decoder cdc/mysql/mysql_types
+  cdc/postgres/change_decoder cdc/postgres/pgoutput cdc/postgres/table_reader
   sink/net_changes sink/source_offsets postgres_sink/write_statements)
 weir_optimize(lake -Oz -O2
   parquet/parquet_column parquet/parquet_chunk_reader parquet/parquet_encodings parquet/parquet_schema
   iceberg/data_files iceberg/position_deletes)
 weir_optimize(postgres -Oz -O2 connection replication)
+weir_optimize(mysql -Oz -O2 binlog connection values)
 weir_optimize(endpoints -Oz -O2 arguments handler runner)
 weir_optimize(admin -Oz)
 weir_optimize(command -O0)

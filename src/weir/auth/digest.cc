@@ -11,7 +11,9 @@
 namespace weir::auth {
 namespace {
 
-const EVP_MD* method_of(Hash hash) { return hash == Hash::kSha256 ? EVP_sha256() : EVP_sha512(); }
+const EVP_MD* method_of(Hash hash) {
+  return hash == Hash::kSha256 ? EVP_sha256() : hash == Hash::kSha1 ? EVP_sha1() : EVP_sha512();
+}
 const unsigned char* raw(ByteView bytes) { return reinterpret_cast<const unsigned char*>(bytes.data()); }
 unsigned char* raw(Bytes& bytes) { return reinterpret_cast<unsigned char*>(bytes.data()); }
 
@@ -22,7 +24,7 @@ void Secret::wipe() noexcept {
   text_.clear();
 }
 
-size_t digest_bytes(Hash hash) { return hash == Hash::kSha256 ? 32 : 64; }
+size_t digest_bytes(Hash hash) { return hash == Hash::kSha256 ? 32 : hash == Hash::kSha1 ? 20 : 64; }
 
 Bytes digest(Hash hash, ByteView bytes) {
   Bytes result(digest_bytes(hash));

@@ -8,7 +8,7 @@
 
 namespace weir::auth {
 
-enum class Hash : uint8_t { kSha256, kSha512 };
+enum class Hash : uint8_t { kSha256, kSha512, kSha1 };  // SHA-1 only for MySQL's native passwords
 
 size_t digest_bytes(Hash hash);
 Bytes digest(Hash hash, ByteView bytes);

@@ -50,8 +50,8 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
     } else if (engine::has_source_connector(&entry)) {
       restored.has_connectors = restored.has_connectors || saved_member.empty();
       warnings.push_back(about + (saved_member.empty()
-                                      ? " reads all of its tables again when it runs. It takes the replication slot of the "
-                                        "original if it names that slot, or once the recovery is finished"
+                                      ? " reads all of its tables again when it runs. A PostgreSQL source takes the replication "
+                                        "slot of the original if it names that slot, or once the recovery is finished"
                                       : " may read the lines again that it read during the backup"));
     }
   }

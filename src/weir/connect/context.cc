@@ -8,6 +8,7 @@
 
 #include "weir/base/properties.h"
 #include "weir/base/text_file.h"
+#include "weir/database/address.h"
 #include "weir/http/client.h"
 #include "weir/http/outbound_dialer.h"
 #include "weir/runtime/local_files.h"
@@ -136,6 +137,16 @@ Task<Result<tls::Settings>> Context::tls_settings(std::string ca_file, std::stri
     WEIR_CO_TRY(store->file, co_await resolve_path(store->file, true));
   }
   co_return settings;
+}
+
+Task<Result<void>> Context::resolve_login(database::Address* address, std::string password) {
+  WEIR_CO_TRY(password, co_await resolve_secret(std::move(password)));
+  address->password = auth::Secret(std::move(password));
+  WEIR_CO_TRY(const tls::Settings allowed, co_await tls_settings(address->ca_file, address->certificate_file, address->key_file));
+  address->ca_file = allowed.trusted.file;
+  address->certificate_file = allowed.certificate.file;
+  address->key_file = allowed.key.file;
+  co_return Result<void>();
 }
 
 Task<Result<std::unique_ptr<http::Client>>> Context::open_http_client(http::Url url, std::string ca_file) {

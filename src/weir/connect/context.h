@@ -20,6 +20,10 @@
 #include "weir/runtime/task.h"
 #include "weir/tls/settings.h"
 
+namespace weir::database {
+struct Address;
+}
+
 namespace weir::http {
 class Client;
 class OutboundDialer;
@@ -65,6 +69,9 @@ class Context {
   // Returns the settings of a TLS client that trusts `ca_file`, or the system's CAs, and presents a certificate if one is given.
   // Each file is optional, and must be among the paths that are allowed for secrets.
   Task<Result<tls::Settings>> tls_settings(std::string ca_file, std::string certificate_file = {}, std::string key_file = {});
+
+  // Sets the password of `address` from a secret reference, and replaces its TLS files as tls_settings() does.
+  Task<Result<void>> resolve_login(database::Address* address, std::string password);
 
   // Returns a client for the server of `url`, with the node's outbound rules and proxy. `ca_file` is as for tls_settings().
   Task<Result<std::unique_ptr<http::Client>>> open_http_client(http::Url url, std::string ca_file);

@@ -16,15 +16,8 @@ Result<PostgresServer> read_postgres_server(Options& options) {
 
 Task<Result<std::unique_ptr<postgres::Connection>>> connect_to_postgres(Context* context, PostgresServer server,
                                                                         runtime::StopToken stop) {
-  postgres::ServerAddress& address = server.address;
-  WEIR_CO_TRY(std::string password, co_await context->resolve_secret(server.password));
-  address.password = auth::Secret(std::move(password));
-  WEIR_CO_TRY(const tls::Settings allowed,
-              co_await context->tls_settings(address.ca_file, address.certificate_file, address.key_file));
-  address.ca_file = allowed.trusted.file;
-  address.certificate_file = allowed.certificate.file;
-  address.key_file = allowed.key.file;
-  co_return co_await postgres::connect_to_any_host(&context->env(), std::move(address), std::move(stop));
+  WEIR_CO_CHECK(co_await context->resolve_login(&server.address, server.password));
+  co_return co_await postgres::connect_to_any_host(&context->env(), std::move(server.address), std::move(stop));
 }
 
 }  // namespace weir::connect

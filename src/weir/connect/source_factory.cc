@@ -1,7 +1,8 @@
 // The list of source connectors.
 #include <algorithm>
 
-#include "weir/connect/cdc/postgres_source.h"
+#include "weir/connect/cdc/mysql/mysql_source.h"
+#include "weir/connect/cdc/postgres/postgres_source.h"
 #include "weir/connect/file/file_source.h"
 #include "weir/connect/source_connector.h"
 #include "weir/streams/source_traits.h"
@@ -16,6 +17,7 @@ struct SourceKind {
 
 constexpr SourceKind kSourceKinds[] = {
     {"postgres", &cdc::make_postgres_source},
+    {"mysql", &cdc::make_mysql_source},
     {"file", &make_file_source},
 };
 static_assert(std::ranges::equal(kSourceKinds, streams::kSourceTraits, {}, &SourceKind::connector,

@@ -5,7 +5,8 @@
 #include <string_view>
 
 #include "weir/base/assert.h"
-#include "weir/connect/cdc/position.h"
+#include "weir/connect/cdc/mysql/binlog_position.h"
+#include "weir/connect/cdc/postgres/position.h"
 #include "weir/connect/file/file_position.h"
 #include "weir/connect/source_topics.h"
 
@@ -23,6 +24,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto position = cdc::parse_position(text); position && !text.empty()) {
     const std::string written = cdc::position_text(*position);
     WEIR_ASSERT(cdc::position_text(cdc::parse_position(written).value()) == written);
+  }
+  if (const auto position = cdc::parse_binlog_position(text)) {
+    const std::string written = cdc::position_text(*position);
+    WEIR_ASSERT(cdc::parse_binlog_position(written).has_value());
   }
   return 0;
 }

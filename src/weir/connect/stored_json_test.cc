@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/connect/cdc/position.h"
+#include "weir/connect/cdc/postgres/position.h"
 #include "weir/connect/file/file_position.h"
 #include "weir/connect/source_topics.h"
 
@@ -36,7 +36,7 @@ TEST(StoredPositions, reject_damaged_text) {
                                             .schemes = {{"/a", "/", "a-#", 1}},
                                             .modified_ns = -1}),
                        [](std::string_view text) { return parse_file_position(text).has_value(); });
-  cdc::Position position{.identity = {"1", "2", "3"}, .slot = "s", .lsn = 5, .tables = {{.name = "t", .cursor = {"9"}}}};
+  cdc::Position position{{.tables = {{.name = "t", .cursor = {"9"}}}}, {"1", "2", "3"}, "s", 5};
   expect_strict_parser(cdc::position_text(position), [](std::string_view text) { return cdc::parse_position(text).has_value(); });
   position.tables[0].generation = INT64_MAX;
   EXPECT_FALSE(cdc::parse_position(cdc::position_text(position)));

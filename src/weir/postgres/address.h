@@ -7,9 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/auth/secret.h"
-#include "weir/base/error.h"
-#include "weir/runtime/network.h"
+#include "weir/database/address.h"
 
 namespace weir::tls {
 class Network;
@@ -17,20 +15,14 @@ class Network;
 
 namespace weir::postgres {
 
-// The values of libpq's sslmode. As there, kRequire verifies the certificate chain if a CA file is given.
-enum class SslMode : uint8_t { kDisable, kPrefer, kRequire, kVerifyCa, kVerifyFull };
+using database::SslMode;
 // The values of libpq's channel_binding and target_session_attrs.
 enum class ChannelBinding : uint8_t { kDisable, kPrefer, kRequire };
 enum class SessionTarget : uint8_t { kAny, kReadWrite, kReadOnly, kPrimary, kStandby, kPreferStandby };
 
-struct ServerAddress {
-  runtime::Endpoint at;
-  std::vector<runtime::Endpoint> further_hosts = {};  // these two are for connect_to_any_host()
-  SessionTarget session_target = SessionTarget::kAny;
-  std::string user = "weir";
-  std::string database = "weir";
-  auth::Secret password = {};
-  bool is_token_login = false;  // `password` is a token, sent as a cleartext password
+struct ServerAddress : database::Address {
+  SessionTarget session_target = SessionTarget::kAny;  // for connect_to_any_host()
+  bool is_token_login = false;                         // `password` is a token, sent as a cleartext password
   // Permits MD5 and cleartext passwords in addition to SCRAM. A cleartext password is sent only over TLS or to a loopback
   // address.
   bool allows_legacy_passwords = false;
@@ -38,16 +30,10 @@ struct ServerAddress {
   bool applies_saslprep = false;  // PostgreSQL stores passwords so, but Kafka and Weir do not
   ChannelBinding channel_binding = ChannelBinding::kDisable;
 
-  SslMode ssl_mode = SslMode::kDisable;
-  // Local files. The caller checks that its user may read them.
-  std::string ca_file = {};  // empty: the system's CAs
-  std::string certificate_file = {};
-  std::string key_file = {};
-  // If set, TLS is required and configured by this network instead of the fields above. It must outlive the connection.
+  // If set, TLS is required and configured by this network instead of ssl_mode. It must outlive the connection.
   tls::Network* tls_network = nullptr;
 
   std::string application_name = "weir";
-  Duration connect_timeout = 10s;                                  // for each host in connect_to_any_host()
   std::vector<std::pair<std::string, std::string>> settings = {};  // further parameters of the startup message
 };
 

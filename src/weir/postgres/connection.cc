@@ -5,8 +5,6 @@
 
 #include "weir/postgres/wire.h"
 #include "weir/runtime/close_timer.h"
-#include "weir/tls/certificate_reloader.h"
-#include "weir/tls/network.h"
 
 namespace weir::postgres {
 namespace {
@@ -15,42 +13,23 @@ constexpr int32_t kCancelCode = 80877102;
 constexpr size_t kMessageHeaderBytes = 5;
 constexpr size_t kMessageBytesMax = 1u << 30;  // PostgreSQL's limit for a row
 constexpr size_t kStartupMessageBytesMax = 64u << 10;
-constexpr size_t kReadBytes = 64u << 10;
-constexpr size_t kIdleBufferBytesMax = 1u << 20;
-constexpr size_t kWriteStepBytes = 1u << 20;  // the timeout applies to each step
 constexpr Duration kCancelTimeout = 5s;
 
 }  // namespace
 
-Connection::Connection(runtime::Environment& environment, ServerAddress address, std::unique_ptr<runtime::Stream> stream)
-    : environment_(environment), address_(std::move(address)), stream_(std::move(stream)) {}
-
-Connection::~Connection() = default;
-
-void Connection::close() { stream_->close(); }
+Connection::Connection(runtime::Environment& environment, ServerAddress address, std::unique_ptr<database::Link> link)
+    : environment_(environment), address_(std::move(address)), link_(std::move(link)) {}
 
 Task<void> Connection::terminate() {
   Writer out;
   end_message(out, begin_message(out, 'X'));
-  timeout_ = kCancelTimeout;
+  set_timeout(kCancelTimeout);
   (void)co_await send(std::move(out).take());
   close();
 }
 
-void Connection::on_stop() {
-  is_stopped_ = true;
-  close();
-}
-
-std::unexpected<Error> Connection::failure(Error error, bool has_timed_out) {
-  close();
-  if (is_stopped_) return fail(ErrorCode::kCancelled);
-  if (has_timed_out) return fail(ErrorCode::kDeadlineExceeded, address_.at.text() + " did not respond");
-  return fail(std::move(error));
-}
-
 Result<std::optional<Connection::Message>> Connection::take_message() {
-  const ByteView unread = ByteView(in_).subspan(read_, received_ - read_);
+  const ByteView unread = link_->unread();
   if (unread.size() < kMessageHeaderBytes) return std::nullopt;
   const auto length = load_be<int32_t>(unread.data() + 1);
   if (length < 4 || static_cast<size_t>(length) > (is_started_ ? kMessageBytesMax : kStartupMessageBytesMax)) {
@@ -60,44 +39,16 @@ Result<std::optional<Connection::Message>> Connection::take_message() {
   }
   const size_t size = static_cast<size_t>(length) + 1;
   if (unread.size() < size) return std::nullopt;
-  read_ += size;
+  link_->consume(size);
   return Message{static_cast<char>(unread[0]), unread.subspan(kMessageHeaderBytes, size - kMessageHeaderBytes)};
-}
-
-Task<Result<void>> Connection::receive() {
-  if (read_ > 0) std::memmove(in_.data(), in_.data() + read_, received_ - read_);
-  received_ -= std::exchange(read_, 0);
-  if (in_.size() > kIdleBufferBytesMax && received_ < kReadBytes) in_ = Bytes(in_.data(), in_.data() + received_);
-  // The buffer grows with the bytes that arrive, not with the length that a message claims.
-  if (in_.size() - received_ < kReadBytes) in_.resize(2 * std::max(received_, kReadBytes));
-  runtime::CloseTimer timer(*stream_);
-  if (timeout_) environment_.executor.arm(timer, environment_.executor.now() + *timeout_);
-  const Result<size_t> count = co_await stream_->read_some(MutableBytes(in_).subspan(received_));
-  if (!count) co_return failure(count.error(), timer.has_fired);
-  if (*count == 0)
-    co_return failure({ErrorCode::kConnectionClosed, address_.at.text() + " closed the connection"}, timer.has_fired);
-  received_ += *count;
-  co_return Result<void>();
 }
 
 Task<Result<Connection::Message>> Connection::read_message() {
   for (;;) {
     WEIR_CO_TRY(const std::optional<Message> message, take_message());
     if (message) co_return *message;
-    WEIR_CO_CHECK(co_await receive());
+    WEIR_CO_CHECK(co_await link_->receive());
   }
-}
-
-Task<Result<void>> Connection::send(Bytes bytes) {
-  runtime::CloseTimer timer(*stream_);
-  for (ByteView rest(bytes); !rest.empty();) {
-    const ByteView part = rest.first(std::min(rest.size(), kWriteStepBytes));
-    rest = rest.subspan(part.size());
-    if (timeout_) environment_.executor.arm(timer, environment_.executor.now() + *timeout_);
-    const Result<void> written = co_await stream_->write_all({&part, 1});
-    if (!written) co_return failure(written.error(), timer.has_fired);
-  }
-  co_return Result<void>();
 }
 
 void Connection::store_parameter(ByteView fields) {
@@ -119,8 +70,8 @@ Task<Result<void>> Connection::exchange(Bytes request, ResultHandler* handler) {
   for (;;) {
     WEIR_CO_TRY(const std::optional<Message> message, take_message());
     if (!message) {
-      if (read_ == received_) handler->on_idle();
-      WEIR_CO_CHECK(co_await receive());
+      if (link_->unread().empty()) handler->on_idle();
+      WEIR_CO_CHECK(co_await link_->receive());
       continue;
     }
     if (message->type == 'Z') co_return Result<void>();
@@ -134,7 +85,7 @@ Task<Result<void>> Connection::exchange(Bytes request, ResultHandler* handler) {
       continue;
     }
     const Result<void> dispatched = dispatch(*message, *handler);
-    if (!dispatched) co_return failure(dispatched.error(), false);
+    if (!dispatched) co_return link_->failure(dispatched.error(), false);
   }
 }
 

@@ -19,15 +19,12 @@
 
 #include "weir/base/bytes.h"
 #include "weir/base/error.h"
+#include "weir/database/link.h"
 #include "weir/postgres/address.h"
 #include "weir/postgres/result_handler.h"
 #include "weir/postgres/scram_login.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
-
-namespace weir::tls {
-class CertificateReloader;
-}
 
 namespace weir::postgres {
 
@@ -54,7 +51,7 @@ struct QueryResult {
   std::string_view text(size_t row, size_t column) const;
 };
 
-class Connection final : private runtime::StopCallback {
+class Connection {
  public:
   struct Message {
     char type = 0;
@@ -67,10 +64,9 @@ class Connection final : private runtime::StopCallback {
   // another protocol; the server's error if it rejects the connection.
   static Task<Result<std::unique_ptr<Connection>>> open(runtime::Environment* environment, ServerAddress address,
                                                         Deadline deadline, runtime::StopToken stop = {});
-  ~Connection() override;
 
   // Detects a dead peer: a call fails if one read or write makes no progress for this long. By default there is no limit.
-  void set_timeout(std::optional<Duration> timeout) { timeout_ = timeout; }
+  void set_timeout(std::optional<Duration> timeout) { link_->set_timeout(timeout); }
 
   // Runs one or more statements with the simple protocol, and returns the result of the last one that returns rows, or else of
   // the last one.
@@ -87,7 +83,7 @@ class Connection final : private runtime::StopCallback {
   // Sends a CancelRequest for the running query on a separate connection. Rows that still arrive are discarded.
   Task<void> cancel();
   // Pending and later calls fail with kConnectionClosed.
-  void close();
+  void close() { link_->stream().close(); }
   // Announces the end of the session, then closes. No call may be pending. Without it, a server with TLS logs the closing.
   Task<void> terminate();
 
@@ -96,22 +92,21 @@ class Connection final : private runtime::StopCallback {
   Task<Result<void>> begin_copy_both(std::string command);
   // Returns the next message if all of it has been received.
   Result<std::optional<Message>> take_message();
-  // Waits for more bytes. Call it only after take_message() has returned nullopt.
-  Task<Result<void>> receive();
+  // For receiving more bytes after take_message() has returned nullopt.
+  database::Link& link() { return *link_; }
   // Sends complete messages (wire.h).
-  Task<Result<void>> send(Bytes bytes);
+  Task<Result<void>> send(Bytes bytes) { return link_->send(std::move(bytes)); }
 
   // Returns whether any part of the last query's result was received.
   bool has_partial_result() const { return has_partial_result_; }
   // Returns a server parameter such as "server_version", or "" if it was not reported.
   std::string parameter(const std::string& name) const;
   const runtime::Endpoint& server() const { return address_.at; }
-  bool is_encrypted() const { return stream_->is_encrypted(); }
+  bool is_encrypted() const { return link_->stream().is_encrypted(); }
 
  private:
-  Connection(runtime::Environment& environment, ServerAddress address, std::unique_ptr<runtime::Stream> stream);
+  Connection(runtime::Environment& environment, ServerAddress address, std::unique_ptr<database::Link> link);
 
-  void on_stop() override;
   Task<Result<void>> begin_tls(Deadline deadline);
   Task<Result<void>> start_up();
   // Handles one authentication request.
@@ -125,24 +120,15 @@ class Connection final : private runtime::StopCallback {
   Task<Result<std::vector<QueryResult>>> collect(Bytes request);
   void store_parameter(ByteView fields);
   Result<void> dispatch(const Message& message, ResultHandler& handler);
-  // Closes the connection and returns the reason for a failed read or write.
-  std::unexpected<Error> failure(Error error, bool has_timed_out);
 
   runtime::Environment& environment_;
   ServerAddress address_;
-  std::unique_ptr<tls::CertificateReloader> tls_context_;  // these two are null if address_ has its own network, or without TLS
-  std::unique_ptr<tls::Network> tls_network_;
-  std::unique_ptr<runtime::Stream> stream_;
-  std::optional<Duration> timeout_;
-  Bytes in_;
-  size_t read_ = 0;      // bytes of in_ already consumed
-  size_t received_ = 0;  // bytes of in_ that are valid
+  std::unique_ptr<database::Link> link_;
   std::map<std::string, std::string, std::less<>> parameters_;
   int32_t backend_pid_ = 0;  // backend process ID; cancel() sends it with `secret_`
   int32_t secret_ = 0;
   bool is_started_ = false;
   bool is_channel_bound_ = false;
-  bool is_stopped_ = false;
   bool has_partial_result_ = false;
   bool is_cancelled_ = false;
   std::vector<Cell> row_;

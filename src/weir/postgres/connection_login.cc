@@ -5,8 +5,6 @@
 #include "weir/postgres/connection.h"
 #include "weir/postgres/wire.h"
 #include "weir/runtime/close_timer.h"
-#include "weir/tls/certificate_reloader.h"
-#include "weir/tls/network.h"
 
 namespace weir::postgres {
 namespace {
@@ -65,16 +63,6 @@ Bytes startup_message(const ServerAddress& address) {
   return std::move(out).take();
 }
 
-tls::Settings tls_settings_of(const ServerAddress& address) {
-  tls::Settings settings;
-  settings.trusted.file = address.ca_file;
-  settings.certificate.file = address.certificate_file;
-  settings.key.file = address.key_file;
-  settings.verifies_server = address.ssl_mode >= SslMode::kVerifyCa || !address.ca_file.empty();
-  settings.verifies_name = address.ssl_mode == SslMode::kVerifyFull;
-  return settings;
-}
-
 bool is_loopback_host(const std::string& host) {
   return host == "localhost" || host == "::1" ||
          (host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos);
@@ -89,16 +77,15 @@ Result<void> check_unbound_login(const ServerAddress& address, std::string_view 
 
 Task<Result<std::unique_ptr<Connection>>> Connection::open(runtime::Environment* environment, ServerAddress address,
                                                            Deadline deadline, runtime::StopToken stop) {
-  WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await environment->network.connect(address.at, deadline));
-  std::unique_ptr<Connection> connection(new Connection(*environment, std::move(address), std::move(stream)));
-  if (!connection->attach(stop)) co_return fail(ErrorCode::kCancelled);
+  WEIR_CO_TRY(auto link, co_await database::Link::open(environment, address.at, deadline, std::move(stop)));
+  std::unique_ptr<Connection> connection(new Connection(*environment, std::move(address), std::move(link)));
   Result<void> started = co_await connection->begin_tls(deadline);
   if (started) {
-    runtime::CloseTimer timer(*connection->stream_);
+    runtime::CloseTimer timer(connection->link_->stream());
     environment->executor.arm(timer, deadline.when);
     started = co_await connection->start_up();
     if (started) co_return connection;
-    if (timer.has_fired) co_return connection->failure(started.error(), true);
+    if (timer.has_fired) co_return connection->link_->failure(started.error(), true);
   }
   // The error of a failed TLS handshake has the same code, but names the cause.
   if (started.error().code() == ErrorCode::kConnectionClosed && !connection->is_encrypted())
@@ -109,7 +96,7 @@ Task<Result<std::unique_ptr<Connection>>> Connection::open(runtime::Environment*
 Task<Result<void>> Connection::begin_tls(Deadline deadline) {
   tls::Network* network = address_.tls_network;
   if (network == nullptr && address_.ssl_mode == SslMode::kDisable) co_return Result<void>();
-  runtime::CloseTimer timer(*stream_);
+  runtime::CloseTimer timer(link_->stream());
   environment_.executor.arm(timer, deadline.when);
   Writer out;
   out.i32(8);
@@ -117,8 +104,8 @@ Task<Result<void>> Connection::begin_tls(Deadline deadline) {
   WEIR_CO_CHECK(co_await send(std::move(out).take()));
   // Read exactly one byte: anything after it must be protected by TLS.
   std::byte response{};
-  const Result<size_t> count = co_await stream_->read_some({&response, 1});
-  if (count.value_or(0) == 0) co_return failure(Error(ErrorCode::kConnectionClosed), timer.has_fired);
+  const Result<size_t> count = co_await link_->stream().read_some({&response, 1});
+  if (count.value_or(0) == 0) co_return link_->failure(Error(ErrorCode::kConnectionClosed), timer.has_fired);
   if (static_cast<char>(response) == 'E')
     co_return fail(ErrorCode::kUnavailable, address_.at.text() + " cannot accept connections at the moment");
   if (static_cast<char>(response) != 'S') {
@@ -127,14 +114,7 @@ Task<Result<void>> Connection::begin_tls(Deadline deadline) {
     if (static_cast<char>(response) != 'N') co_return protocol_violation();
     co_return Result<void>();
   }
-  if (network == nullptr) {
-    WEIR_CO_TRY(tls_context_,
-                co_await tls::CertificateReloader::open(environment_, tls::Side::kClient, tls_settings_of(address_)));
-    tls_network_ = std::make_unique<tls::Network>(environment_, nullptr, tls_context_.get());
-    network = tls_network_.get();
-  }
-  stream_ = network->dial(std::move(stream_), address_.at.host);
-  co_return Result<void>();
+  co_return co_await link_->begin_tls(&address_, network);
 }
 
 Task<Result<void>> Connection::start_up() {
@@ -190,7 +170,7 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
 Result<Bytes> Connection::begin_scram(std::string_view mechanisms) {
   Bytes nonce(auth::kNonceBytes);
   environment_.random.fill(nonce);
-  const ScramLogin& login = scram_.emplace(address_, mechanisms, stream_->channel_binding(), base64_encode(nonce));
+  const ScramLogin& login = scram_.emplace(address_, mechanisms, link_->stream().channel_binding(), base64_encode(nonce));
   if (!login.is_bound())
     WEIR_CHECK(check_unbound_login(address_, is_encrypted() ? "does not offer it" : "is connected without TLS"));
   return sasl_response(login.begin(), login.mechanism());

@@ -116,7 +116,7 @@ Task<Result<std::vector<QueryResult>>> Connection::pipeline(std::vector<Statemen
   end_message(out, begin_message(out, 'S'));
   const size_t count = std::exchange(statements, {}).size();
   WEIR_CO_TRY(std::vector<QueryResult> results, co_await collect(std::move(out).take()));
-  if (results.size() != count) co_return failure(protocol_violation().error(), false);
+  if (results.size() != count) co_return link_->failure(protocol_violation().error(), false);
   co_return results;
 }
 
@@ -125,8 +125,8 @@ Task<Result<void>> Connection::begin_copy_both(std::string command) {
   for (;;) {
     WEIR_CO_TRY(const Message message, co_await read_message());
     if (message.type == 'W') co_return Result<void>();
-    if (message.type == 'E') co_return failure(to_error(parse_server_message(message.fields)), false);
-    if (message.type != 'N' && message.type != 'S') co_return failure(protocol_violation().error(), false);
+    if (message.type == 'E') co_return link_->failure(to_error(parse_server_message(message.fields)), false);
+    if (message.type != 'N' && message.type != 'S') co_return link_->failure(protocol_violation().error(), false);
   }
 }
 

@@ -95,7 +95,7 @@ struct SqlWorld {
   }
   Result<void> open() {
     environment.emplace(us.environment());
-    auto opened = world.run(us, Connection::open(&*environment, {.at = {"db", kPort}}, Deadline::at(us.executor().now() + 5s)));
+    auto opened = world.run(us, Connection::open(&*environment, {{.at = {"db", kPort}}}, Deadline::at(us.executor().now() + 5s)));
     if (!opened) return fail(opened.error());
     connection = std::move(*opened);
     return {};

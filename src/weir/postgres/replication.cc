@@ -41,16 +41,16 @@ ReplicationStream::ReplicationStream(runtime::Environment& environment, std::uni
                                      Duration status_interval)
     : environment_(environment),
       connection_(std::move(connection)),
+      receiver_(environment.executor, connection_->link()),
       status_interval_(status_interval),
       tasks_(environment.executor) {
-  tasks_.spawn(&receive_on_demand, this);
   tasks_.spawn(&send_status_updates, this);
 }
 
 Result<std::optional<WalMessage>> ReplicationStream::take() {
   for (;;) {
     WEIR_TRY(const std::optional<Connection::Message> message, connection_->take_message());
-    if (!message && failure_) return fail(*failure_);
+    if (!message && receiver_.failure()) return fail(*receiver_.failure());
     if (!message) return std::nullopt;
     switch (message->type) {
       case 'd': break;
@@ -71,41 +71,16 @@ Result<std::optional<WalMessage>> ReplicationStream::take() {
   }
 }
 
-Task<void> ReplicationStream::wait(Deadline deadline) {
-  if (failure_) co_return;
-  has_received_.reset();
-  is_data_wanted_.set();
-  (void)co_await has_received_.wait(environment_.executor, deadline);
-}
-
 void ReplicationStream::confirm(Lsn lsn) {
   if (lsn <= confirmed_) return;
   confirmed_ = lsn;
   is_status_due_.set();
 }
 
-void ReplicationStream::record_failure(const Error& error) {
-  if (!failure_) failure_ = error;
-  has_received_.set();
-}
-
 Task<void> ReplicationStream::close() {
   closing_.request_stop();
-  connection_->close();
+  co_await receiver_.close();
   (void)co_await tasks_.join();
-}
-
-// A read cannot be abandoned without closing the connection, so it runs in a task of its own.
-Task<void> ReplicationStream::receive_on_demand(ReplicationStream* self) {
-  for (;;) {
-    const Result<void> wanted =
-        co_await self->is_data_wanted_.wait(self->environment_.executor, Deadline::never(), self->closing_.token());
-    if (!wanted) co_return;
-    const Result<void> received = co_await self->connection_->receive();
-    if (!received) co_return self->record_failure(received.error());
-    self->is_data_wanted_.reset();
-    self->has_received_.set();
-  }
 }
 
 Task<void> ReplicationStream::send_status_updates(ReplicationStream* self) {
@@ -118,7 +93,7 @@ Task<void> ReplicationStream::send_status_updates(ReplicationStream* self) {
     if (is_periodic) periodic = executor.now() + self->status_interval_;
     const Result<void> sent =
         co_await self->connection_->send(status_update(self->confirmed_, self->environment_.clock.wall_ms(), is_periodic));
-    if (!sent) co_return self->record_failure(sent.error());
+    if (!sent) co_return self->receiver_.record_failure(sent.error());
     (void)co_await runtime::sleep_until(executor, executor.now() + kStatusGapMin, self->closing_.token());
   }
 }

@@ -43,23 +43,19 @@ class ReplicationStream {
   // Returns the next message that has been received, if any. Errors: those of the connection and the server.
   Result<std::optional<WalMessage>> take();
   // Waits until more bytes have arrived, the connection has failed, or `deadline`. Call it after take() has returned nullopt.
-  Task<void> wait(Deadline deadline);
+  Task<void> wait(Deadline deadline) { return receiver_.wait(deadline); }
   // Everything before `lsn` is stored durably.
   void confirm(Lsn lsn);
   Task<void> close();
 
  private:
-  static Task<void> receive_on_demand(ReplicationStream* self);
   static Task<void> send_status_updates(ReplicationStream* self);
-  void record_failure(const Error& error);
 
   runtime::Environment& environment_;
   std::unique_ptr<Connection> connection_;
+  database::LinkReceiver receiver_;
   Duration status_interval_;
   Lsn confirmed_ = 0;
-  std::optional<Error> failure_;
-  runtime::Event is_data_wanted_;
-  runtime::Event has_received_;
   runtime::Event is_status_due_;
   runtime::StopSource closing_;
   runtime::TaskGroup tasks_;

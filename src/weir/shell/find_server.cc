@@ -62,7 +62,7 @@ Result<void> connect_to_local(Client& client, const std::string& data_dir) {
   if (const std::optional<std::string> owned = command::running_node_state_dir(data_dir)) {
     // A killed node may have left a stale socket for another port.
     for (const std::string& socket : sql_sockets(*owned)) {
-      if (client.connect({.at = {socket, 0}}, kLocalConnectTimeout)) return {};
+      if (client.connect({{.at = {socket, 0}}}, kLocalConnectTimeout)) return {};
     }
   }
   // With an explicit directory, do not fall back to another node.
@@ -76,7 +76,7 @@ Result<void> connect_to_local(Client& client, const std::string& data_dir) {
                 "no running node was found on this machine\n"
                 "start one with weir serve, or specify a server with --server HOST:PORT");
   for (const uint16_t port : ports) {
-    const Result<void> connected = client.connect({.at = {"localhost", port}}, kLocalConnectTimeout);
+    const Result<void> connected = client.connect({{.at = {"localhost", port}}}, kLocalConnectTimeout);
     if (connected && is_weir(client)) return {};
     if (!connected && connected.error().code() == ErrorCode::kSaslAuthenticationFailed) failure = connected.error();
   }

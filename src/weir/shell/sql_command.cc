@@ -120,7 +120,7 @@ int reject_argument(const std::string& word) {
 Result<ServerAddress> address_in(Client& client, const SqlArgs& args, const std::string& config) {
   auto security = command::read_client_security(config);
   if (!security) return fail(args.config.empty() ? security.error() : security.error().within("--command-config"));
-  ServerAddress address{.at = {"localhost", kSqlPort}};
+  ServerAddress address{{.at = {"localhost", kSqlPort}}};
   if (args.server) {
     WEIR_TRY(address.at, parse_server(*args.server));
   } else if (!security->bootstrap.empty()) {

@@ -29,6 +29,10 @@ inline constexpr SourceTraits kSourceTraits[] = {
      .has_tables = true,
      .skipped_records_hint =
          "to read a PostgreSQL value that Weir's type cannot hold, list its column in the source's option text_columns"},
+    {.connector = "mysql",
+     .has_tables = true,
+     .skipped_records_hint =
+         "to read a MySQL value that Weir's type cannot hold, list its column in the source's option text_columns"},
     {.connector = "file",
      .uses_local_files = true,
      .reads_lines = true,

@@ -1,112 +1,111 @@
-// A running PostgreSQL source: reads the stream, and between its messages the snapshots and the catalog.
+// A running source with tables: reads the stream of changes, and between its messages the snapshots and the catalog. A subclass
+// performs the I/O for one kind of database.
 //
 // Owner: the connector, which awaits close() before it destroys this object. After an error, only close() may be called.
 //
 // Invariants:
-// - The server is told only positions that have been acknowledged.
 // - At a cut, the complete columns of all tables equal the database after one commit.
 // - A table that has stopped is incomplete, and does not delay the others.
 #pragma once
 
-#include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "weir/connect/cdc/change_decoder.h"
-#include "weir/connect/cdc/settings.h"
-#include "weir/connect/cdc/setup.h"
+#include "weir/connect/cdc/change_recorder.h"
 #include "weir/connect/cdc/stale_keys.h"
 #include "weir/connect/cdc/table_history.h"
 #include "weir/connect/cdc/table_list.h"
-#include "weir/postgres/replication.h"
 
 namespace weir::connect::cdc {
 
 class Capture {
  public:
-  // `settings`, `listed` and `connection` outlive this object. `position` and `histories` have an entry for each table.
-  Capture(runtime::Environment& env, const Settings& settings, const std::vector<ListedTable>& listed,
-          postgres::Connection& connection, SourceStart start, Position position, std::vector<TableHistory> histories);
+  virtual ~Capture() = default;
 
   // Reads the catalog, stops and continues tables, and begins a snapshot of each table that is new or has changed.
-  Task<Result<void>> refresh_tables();
-  // Takes over a replication connection.
-  Task<Result<void>> start_stream(std::unique_ptr<postgres::Connection> connection);
+  virtual Task<Result<void>> refresh_tables() = 0;
   // Logs `text`, and shows it as a warning for a while.
   void add_notice(std::string text);
 
   // As in SourceConnector.
   Task<Result<SourceBatch>> next(size_t bytes_max, rpc::Patience patience);
-  void acknowledge(std::string_view position);
-  void request_snapshot(size_t table);
-  void update_status(Status& status);
-  Task<void> close();
+  virtual void request_snapshot(size_t table);
+  virtual void update_status(Status& status);
+  virtual Task<void> close() = 0;
+
+ protected:
+  static constexpr Duration kBlockedRetryInterval = 50ms;
+  static constexpr Duration kBlockedWarningTime = 3s;
+
+  // `settings` and `listed` outlive this object. `recorder` is part of the subclass. `histories` has an entry for each table.
+  Capture(runtime::Environment& env, const CaptureSettings& settings, const std::vector<ListedTable>& listed, SourceStart start,
+          ChangeRecorder& recorder, std::vector<TableHistory> histories);
+
+  // Passes the next message to the recorder. Returns nullopt if none has been received.
+  virtual Result<std::optional<ChangeRecorder::Outcome>> decode_message() = 0;
+  virtual Task<void> wait_for_message(Deadline deadline) = 0;
+  // Reads a chunk. Returns nullopt if it must wait for a lock or for earlier transactions.
+  virtual Task<Result<std::optional<Chunk>>> try_chunk(ChunkRequest request) = 0;
+  // The JSON object of the recorder's position, whose records have been taken.
+  virtual std::string take_position() = 0;
+  virtual int64_t lag_bytes() const = 0;
+  // Where an administrator sees the sessions and their locks.
+  virtual std::string_view activity_view() const = 0;
+  // For a message that may not match the catalog.
+  virtual Task<Result<void>> refresh_for_message(runtime::StopToken) { return refresh_tables(); }
+  // Called before each batch is read.
+  virtual Task<Result<void>> prepare_tables(runtime::StopToken) { co_return Result<void>(); }
+  // Returns false if the recorder's deferred rows are still incomplete at the deadline.
+  virtual Task<Result<bool>> read_deferred_rows(rpc::Patience) { co_return true; }
+  // At a boundary: returns false if a table may have changed without events.
+  virtual Task<Result<bool>> may_cut() { co_return true; }
+
+  // Stops the table if its relation does not fit it. Call it for each table before the recorder gets them.
+  void check_table(size_t index, CapturedTable& table);
+  // Call it after the recorder has got the tables. `selected` are those that the options select now.
+  void observe_tables(const std::vector<postgres::TableName>& selected);
+  // Lets the next refresh follow the last one soon.
+  void hasten_refresh();
+  MonoTime now() const { return env_.executor.now(); }
+
+  runtime::Environment& env_;
+  const std::vector<ListedTable>& listed_;
+  SourceStart start_;
+  std::vector<TableHistory> histories_;
+  MonoTime next_refresh_;
+  MonoTime behind_since_;  // the first refresh whose end of the log has not been reached
+  bool is_caught_up_ = false;
+  bool is_position_urgent_ = true;  // at the start, and after a request for a snapshot
+  std::string returned_position_;
+  std::vector<std::string> table_warnings_;
 
  private:
   // Why drain() has returned.
   enum class Drained : uint8_t { kNoMessage, kBatchComplete, kCatalogChanged };
 
-  // Reads the tables after bringing the source's own publication up to date.
-  Task<Result<std::vector<CapturedTable>>> read_published_tables();
-  // Stops the table if the publication or its relation does not fit it.
-  void check_table(size_t index, const ServerState& server, CapturedTable& table);
   void plan_snapshot(size_t index);
   void update_histories();
-  // For a message that may not match the catalog.
-  Task<Result<void>> refresh_for_message(runtime::StopToken stop);
-  // Lets the next refresh follow the last one soon.
-  void hasten_refresh();
-  // Restores the counts of tables without a key, and closes a cursor that is no longer needed.
-  Task<Result<void>> prepare_keyless_tables(runtime::StopToken stop);
-  // Returns whether the decoder's records may end with a cut. Reads the catalog if a table may have changed without events.
-  Task<Result<bool>> may_cut();
   std::vector<TableCompleteness> completeness() const;
   std::string outdated_warning(size_t table) const;
   Task<Result<void>> read_stream(size_t bytes_max, Deadline deadline, runtime::StopToken stop);
   Result<Drained> drain(size_t bytes_max, bool ends_at_commit);
   bool is_snapshot_step_wanted();
-  // Reads a chunk, or checks whether the first may be read.
   Task<Result<void>> snapshot_step(size_t bytes_max);
   Task<Result<void>> delete_stale_rows(size_t table, size_t bytes_max, runtime::StopToken stop);
-  MonoTime now() const { return env_.executor.now(); }
 
-  runtime::Environment& env_;
-  const Settings& settings_;
-  const std::vector<ListedTable>& listed_;
-  postgres::Connection& connection_;
-  SourceStart start_;
-  ChangeDecoder decoder_;
-  std::vector<TableHistory> histories_;
-  std::optional<postgres::ReplicationStream> stream_;
+  const CaptureSettings& options_;
+  ChangeRecorder& recorder_;
   std::optional<StaleKeys> stale_keys_;
   size_t stale_keys_table_ = 0;
-
-  std::set<size_t> oversized_tables_;  // without a key; until a snapshot is requested
-  bool may_have_cursor_ = false;
-  size_t publication_failures_ = 0;     // in a row
   std::vector<std::string> new_stops_;  // not yet counted in the status
-
   MonoTime refreshed_at_;
-  MonoTime next_refresh_;
-  MonoTime next_storage_check_;
   MonoTime next_snapshot_step_;
   std::optional<MonoTime> snapshot_blocked_since_;
-  std::optional<MonoTime> stream_blocked_since_;  // while missing TOAST values cannot be read
   size_t chunk_rows_ = 0;
   size_t chunk_table_ = 0;
-  bool is_position_urgent_ = true;                   // at the start, and after a request for a snapshot
   bool is_cut_overdue_ = false;                      // the batch ends at the next commit
-  std::string storage_version_;                      // read before the catalog was
   std::vector<streams::ColumnDigests> all_columns_;  // by table
-
-  std::string returned_position_;
-  postgres::Lsn returned_lsn_ = 0;
-  postgres::Lsn server_lsn_ = 0;  // at the last refresh
-  MonoTime behind_since_;         // the first refresh whose LSN has not been reached
-  bool is_caught_up_ = false;
-  std::vector<std::string> table_warnings_;
   std::string notice_;
   MonoTime notice_until_;
 };

@@ -25,19 +25,10 @@ int64_t number_of_column(const std::vector<NumberedColumn>& columns, const std::
   return found == columns.end() ? 0 : found->number;
 }
 
-std::unexpected<Error> unknown_listed_column(std::string_view option, const postgres::TableName& column) {
-  return fail(SqlState::kUndefinedColumn,
-              fmt::format("{} names a column that does not exist: {}; write TABLE.COLUMN for one of the captured tables, and use "
-                          "CREATE OR REPLACE SOURCE to correct an existing source",
-                          option, column.text()));
-}
-
 Result<void> check_included_column(const ListedTable& listed, const CapturedTable& table, const std::string& name) {
   const NumberedColumn* const excluded = find_column(table.excluded, number_of_column(table.stored_columns, name));
   if (excluded == nullptr || excluded->name == name) return {};
-  return fail(SqlState::kUndefinedColumn,
-              fmt::format("column {} was excluded as {}; to capture it, also list {}.{} in the option columns", name,
-                          excluded->name, listed.relation, excluded->name));
+  return formerly_excluded_column(listed.relation, name, excluded->name);
 }
 
 Result<void> reject_matched_copy(const CapturedTable& table, const std::vector<CapturedTable>& tables) {
@@ -103,17 +94,34 @@ Result<void> exclude_unconfirmed_columns(const std::vector<NumberedColumn>& know
     table.excluded.push_back(column);
     const NumberedColumn* const current = find_column(table.stored_columns, column.number);
     if (listed.is_running || current == nullptr) continue;
-    return fail(SqlState::kObjectNotInPrerequisiteState,
-                fmt::format("it was replaced, and its new column {} may have excluded values; use CREATE OR REPLACE SOURCE to "
-                            "add that column to exclude_columns, or to list all columns to capture in the option columns",
-                            current->name));
+    return unconfirmed_column(current->name);
   }
   return {};
 }
 
 }  // namespace
 
-Result<void> exclude_columns(const Settings& settings, const ListedTable& listed, const TableProgress* progress,
+std::unexpected<Error> unconfirmed_column(const std::string& name) {
+  return fail(SqlState::kObjectNotInPrerequisiteState,
+              fmt::format("it was replaced, and its new column {} may have excluded values; use CREATE OR REPLACE SOURCE to "
+                          "add that column to exclude_columns, or to list all columns to capture in the option columns",
+                          name));
+}
+
+std::unexpected<Error> formerly_excluded_column(const std::string& relation, const std::string& name, const std::string& former) {
+  return fail(SqlState::kUndefinedColumn,
+              fmt::format("column {} was excluded as {}; to capture it, also list {}.{} in the option columns", name, former,
+                          relation, former));
+}
+
+std::unexpected<Error> unknown_listed_column(std::string_view option, const postgres::TableName& column) {
+  return fail(SqlState::kUndefinedColumn,
+              fmt::format("{} names a column that does not exist: {}; write TABLE.COLUMN for one of the captured tables, and use "
+                          "CREATE OR REPLACE SOURCE to correct an existing source",
+                          option, column.text()));
+}
+
+Result<void> exclude_columns(const CaptureSettings& settings, const ListedTable& listed, const TableProgress* progress,
                              CapturedTable& table) {
   const std::vector<std::string> included = columns_listed_for(listed.relation, settings.columns);
   const std::vector<std::string> excluded = columns_listed_for(listed.relation, settings.excluded_columns);
@@ -148,7 +156,7 @@ Result<void> exclude_columns(const Settings& settings, const ListedTable& listed
   return {};
 }
 
-Result<void> check_column_options(const Settings& settings, const std::vector<ListedTable>& listed,
+Result<void> check_column_options(const CaptureSettings& settings, const std::vector<ListedTable>& listed,
                                   const std::vector<CapturedTable>& tables) {
   for (const auto& [option, columns] : {std::pair("columns", &settings.columns),
                                         {"exclude_columns", &settings.excluded_columns},

@@ -16,14 +16,19 @@
 
 namespace weir::connect::cdc {
 
+// The errors of a statement, for both databases.
+std::unexpected<Error> unconfirmed_column(const std::string& name);
+std::unexpected<Error> formerly_excluded_column(const std::string& relation, const std::string& name, const std::string& former);
+std::unexpected<Error> unknown_listed_column(std::string_view option, const postgres::TableName& column);
+
 // Sets has_column_list and `excluded` from the table's stored_columns. `progress` is null for a new table. Fails if the options
 // name a column that the table lacks, because the data to exclude may then have another name.
-Result<void> exclude_columns(const Settings& settings, const ListedTable& listed, const TableProgress* progress,
+Result<void> exclude_columns(const CaptureSettings& settings, const ListedTable& listed, const TableProgress* progress,
                              CapturedTable& table);
 
 // For a statement. Fails if an option names an unknown table or column, or if a pattern adds what may be a copy of a table with
 // excluded columns.
-Result<void> check_column_options(const Settings& settings, const std::vector<ListedTable>& listed,
+Result<void> check_column_options(const CaptureSettings& settings, const std::vector<ListedTable>& listed,
                                   const std::vector<CapturedTable>& tables);
 
 // The indexes of the columns of a Relation message that may be written. The message can be older than the definition and has no

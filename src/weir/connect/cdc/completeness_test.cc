@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/connect/cdc/postgres/position.h"
+
 namespace weir::connect::cdc {
 namespace {
 
@@ -22,7 +24,7 @@ CapturedTable table_with_columns(std::string_view names, int64_t altered_column,
 
 // What is outdated after a change to the columns "kab", with a restart before and after it.
 std::string outdated_after(std::string_view names, int64_t altered_column, int64_t file) {
-  Position position{.identity = {}, .slot = {}, .lsn = 1, .tables = {{.name = "t", .fingerprint = 100, .generation = 1}}};
+  Position position{{.tables = {{.name = "t", .fingerprint = 100, .generation = 1}}}, {}, {}, 1};
   const CapturedTable changed = table_with_columns(names, altered_column, file);
   for (const CapturedTable& table : {table_with_columns("kab", 0, 1), changed, changed}) {
     observe_definition(table, false, position.tables[0]);

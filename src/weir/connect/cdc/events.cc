@@ -79,8 +79,12 @@ void append_event(SourceBatch& batch, const Event& event, std::string_view sourc
   out += ",\"after\":";
   out += event.after;
   out += source_fields;
-  append_labeled_number(out, ",\"txId\":", origin.xid);
-  append_labeled_number(out, ",\"lsn\":", static_cast<int64_t>(origin.lsn));
+  if (origin.gtid) {
+    out.append(",\"gtid\":").append(*origin.gtid);
+  } else {
+    append_labeled_number(out, ",\"txId\":", origin.xid);
+    append_labeled_number(out, ",\"lsn\":", static_cast<int64_t>(origin.lsn));
+  }
   append_labeled_number(out, ",\"seq\":", static_cast<int64_t>(origin.sequence));
   append_labeled_number(out, ",\"ts_ms\":", origin.commit_ms);
   append_labeled_number(out, kGenerationLabel, event.generation);

@@ -11,7 +11,6 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/connect/cdc/pgoutput.h"
 #include "weir/connect/cdc/values.h"
 
 namespace weir::connect {
@@ -19,6 +18,21 @@ struct SourceBatch;
 }
 
 namespace weir::connect::cdc {
+
+struct Datum {
+  // kUnchanged is a TOAST value that an UPDATE did not change. The WAL does not contain it.
+  enum class Kind : char { kNull = 'n', kUnchanged = 'u', kText = 't' };
+  Kind kind = Kind::kNull;
+  std::string_view text = {};
+};
+using Tuple = std::vector<Datum>;
+
+struct RelationColumn {
+  std::string name;
+  uint32_t type = 0;  // the database's identifier
+  int32_t modifier = -1;
+  bool is_in_identity = false;
+};
 
 // The columns of a tuple.
 struct RowFormat {
@@ -48,6 +62,7 @@ struct EventOrigin {
   int64_t commit_ms = 0;
   int64_t now_ms = 0;
   int64_t valid_from_us = 0;
+  std::optional<std::string> gtid = {};  // as JSON; it is written instead of `xid` and `lsn`
 };
 
 // Where the unchanged TOAST values of a row come from.

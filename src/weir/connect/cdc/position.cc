@@ -2,13 +2,8 @@
 
 #include <algorithm>
 
-#include "weir/codec/json_writer.h"
-#include "weir/connect/stored_json.h"
-
 namespace weir::connect::cdc {
 namespace {
-
-constexpr int64_t kPositionVersion = 1;
 
 // Fields with their usual values are omitted.
 void write_completeness(codec::JsonWriter& json, const TableProgress& table) {
@@ -49,6 +44,13 @@ void read_completeness(StoredJson& json, const codec::JsonValue& stored, TablePr
 }
 
 void write_excluded_columns(codec::JsonWriter& json, const TableProgress& table) {
+  if (table.may_be_replaced) json.field("replaced", true);
+  if (!table.renamed_exclusions.empty()) {
+    json.key("renamed_exclusions").begin_array();
+    for (const auto& [name, excluded] : table.renamed_exclusions)
+      json.begin_object().field("name", name).field("was", excluded).end_object();
+    json.end_array();
+  }
   if (table.excluded.empty()) return;
   json.field("excluded_from", table.excluded_from).key("excluded").begin_array();
   for (const NumberedColumn& column : table.excluded)
@@ -57,6 +59,11 @@ void write_excluded_columns(codec::JsonWriter& json, const TableProgress& table)
 }
 
 void read_excluded_columns(StoredJson& json, const codec::JsonValue& stored, TableProgress& table) {
+  if (const codec::JsonValue* replaced = stored.field("replaced")) table.may_be_replaced = json.flag(replaced);
+  if (const codec::JsonValue* renamed = stored.field("renamed_exclusions")) {
+    for (const codec::JsonValue& column : json.items(renamed))
+      table.renamed_exclusions[json.text(column.field("name"))] = json.text(column.field("was"));
+  }
   if (stored.field("excluded") == nullptr) return;
   table.excluded_from = json.integer(stored.field("excluded_from"));
   for (const codec::JsonValue& column : json.items(stored.field("excluded")))
@@ -70,53 +77,24 @@ const NumberedColumn* find_column(const std::vector<NumberedColumn>& columns, in
   return found == columns.end() ? nullptr : &*found;
 }
 
-std::string position_text(const Position& position) {
-  codec::JsonWriter json;
-  json.begin_object().field("version", kPositionVersion).field("system", position.identity.system);
-  json.field("timeline", position.identity.timeline).field("database", position.identity.database).field("slot", position.slot);
-  if (!position.recovery.is_zero()) {
-    json.field("recovery", position.recovery.text()).field("cluster", position.cluster);
-    json.field("original_slot", position.original_slot);
-  }
-  if (position.trims_padding) json.field("trim_padding", true);
-  json.field("lsn", position.lsn)
-      .field("restart_lsn", position.restart_lsn)
-      .field("partial_commit_lsn", position.partial_commit_lsn);
-  json.field("partial_changes", position.partial_changes)
-      .field("valid_from_us", position.valid_from_us)
-      .key("tables")
-      .begin_array();
+void write_tables(codec::JsonWriter& json, const CapturePosition& position, uint64_t lsn) {
+  json.field("valid_from_us", position.valid_from_us).key("tables").begin_array();
   for (const TableProgress& table : position.tables) {
     json.begin_object().field("name", table.name).field("fingerprint", table.fingerprint).field("generation", table.generation);
     json.field("key_format", table.key_format);
     json.field("snapshot", table.is_snapshotting).key("cursor").array(table.cursor);
     json.field("older_rows", table.has_older_rows).field("cleanup", table.is_cleanup_due);
-    if (table.reread_lsn > position.lsn) json.field("reread_lsn", table.reread_lsn);
+    if (table.reread_lsn > lsn) json.field("reread_lsn", table.reread_lsn);
+    if (table.has_unfit_values) json.field("unfit_values", true);
+    if (table.partial_rows > 0) json.field("partial_rows", table.partial_rows);
     write_excluded_columns(json, table);
     write_completeness(json, table);
     json.end_object();
   }
-  return json.end_array().end_object().take();
+  json.end_array();
 }
 
-Result<Position> parse_position(std::string_view text) {
-  Position position;
-  if (text.empty()) return position;
-  StoredJson json(text);
-  const auto count = [&](std::string_view name) { return static_cast<uint64_t>(json.integer(json[name], 0, INT64_MAX)); };
-  json.integer(json["version"], kPositionVersion, kPositionVersion);
-  position.identity = {json.text(json["system"]), json.text(json["timeline"]), json.text(json["database"])};
-  position.slot = json.text(json["slot"]);
-  if (json["recovery"] != nullptr) {
-    position.recovery = Uuid::parse(json.text(json["recovery"])).value_or(Uuid());
-    position.cluster = json.text(json["cluster"]);
-    position.original_slot = json.text(json["original_slot"]);
-  }
-  if (json["trim_padding"] != nullptr) position.trims_padding = json.flag(json["trim_padding"]);
-  position.lsn = count("lsn");
-  position.restart_lsn = count("restart_lsn");
-  position.partial_commit_lsn = count("partial_commit_lsn");
-  position.partial_changes = count("partial_changes");
+void read_tables(StoredJson& json, CapturePosition& position) {
   if (json["valid_from_us"] != nullptr) position.valid_from_us = json.integer(json["valid_from_us"], 0, INT64_MAX);
   for (const codec::JsonValue& table : json.items(json["tables"])) {
     position.tables.push_back({.name = json.text(table.field("name")),
@@ -129,12 +107,11 @@ Result<Position> parse_position(std::string_view text) {
                                .is_cleanup_due = json.flag(table.field("cleanup"))});
     if (const codec::JsonValue* lsn = table.field("reread_lsn"))
       position.tables.back().reread_lsn = static_cast<uint64_t>(json.integer(lsn, 0, INT64_MAX));
+    if (const codec::JsonValue* unfit = table.field("unfit_values")) position.tables.back().has_unfit_values = json.flag(unfit);
+    if (const codec::JsonValue* rows = table.field("partial_rows")) position.tables.back().partial_rows = json.integer(rows);
     read_excluded_columns(json, table, position.tables.back());
     read_completeness(json, table, position.tables.back());
   }
-  if (json.is_valid() && position.lsn != 0) return position;
-  return fail(ErrorCode::kMalformedFile,
-              "the stored position is not that of a PostgreSQL source of this version; drop the source and create it again");
 }
 
 }  // namespace weir::connect::cdc

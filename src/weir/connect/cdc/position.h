@@ -1,7 +1,8 @@
-// The position of a PostgreSQL source: everything that it needs to continue after a restart. It is stored as JSON. Pure.
+// The part of a position that does not depend on the database: the progress of each table. It is stored as JSON. Pure.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,16 +10,10 @@
 
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
+#include "weir/codec/json_writer.h"
+#include "weir/connect/stored_json.h"
 
 namespace weir::connect::cdc {
-
-// Identifies the history of one database. An LSN has no meaning in another one.
-struct DatabaseIdentity {
-  std::string system;
-  std::string timeline;
-  std::string database;  // its OID
-  friend bool operator==(const DatabaseIdentity&, const DatabaseIdentity&) = default;
-};
 
 struct NumberedColumn {
   int64_t number = 0;  // attnum
@@ -62,31 +57,24 @@ struct TableProgress {
   std::vector<int64_t> new_partitions = {};          // by OID. They are read one by one after any snapshot, with the same cursor
   std::vector<NumberedColumn> excluded = {};         // see column_lists.h
   int64_t excluded_from = 0;                         // the OID of their table
+  // These four are for MySQL.
+  int64_t partial_rows = 0;       // written of the transaction that the position has in part
+  bool has_unfit_values = false;  // a widened column has a value that its relation cannot hold
+  bool may_be_replaced = false;   // so its new columns may have excluded values
+  // The former names of columns by their current ones, if either is excluded.
+  std::map<std::string, std::string> renamed_exclusions = {};
 
   bool is_being_read() const { return is_snapshotting || !new_partitions.empty(); }
 };
 
-struct Position {
-  DatabaseIdentity identity;
-  std::string slot;
-  uint64_t lsn = 0;  // all transactions that commit before it are complete
-  // The slot's restart_lsn when it was last seen. It goes back only if the server's files are replaced by an older copy.
-  uint64_t restart_lsn = 0;
-  // A transaction that was written in part: the LSN of its commit record, and the number of changes. The server repeats a
-  // transaction in the same order.
-  uint64_t partial_commit_lsn = 0;
-  uint64_t partial_changes = 0;
+struct CapturePosition {
+  std::vector<TableProgress> tables = {};
   int64_t valid_from_us = 0;  // of the last transaction; 0 if it is not known
-  std::vector<TableProgress> tables;
-  // As in SlotPlan. The other two are stored only with a recovery.
-  Uuid recovery = {};
-  std::string cluster = {};  // that wrote the position
-  std::string original_slot = {};
-  bool trims_padding = false;  // of char(n) values. It never changes, because the keys in the topics depend on it
+  Uuid recovery = {};         // see RecoveryPlan
 };
 
-std::string position_text(const Position& position);
-// An empty text is the position of a new source. Errors: kMalformedFile.
-Result<Position> parse_position(std::string_view text);
+// These handle the fields "valid_from_us" and "tables". A reread_lsn up to `lsn` is omitted.
+void write_tables(codec::JsonWriter& json, const CapturePosition& position, uint64_t lsn = 0);
+void read_tables(StoredJson& json, CapturePosition& position);
 
 }  // namespace weir::connect::cdc

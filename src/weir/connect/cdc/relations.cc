@@ -13,7 +13,7 @@
 namespace weir::connect::cdc {
 namespace {
 
-SourceTable relation_of(const Settings& settings, const std::string& name, const CapturedTable& table) {
+SourceTable relation_of(const CaptureSettings& settings, const std::string& name, const CapturedTable& table) {
   SourceTable relation{.name = name, .topic = topic_of(settings, table.name), .key = table.format.key};
   for (const RowFormat::Field& field : table.format.fields) relation.columns.push_back({field.column.name, field.type.type});
   if (table.is_keyless) {
@@ -25,7 +25,7 @@ SourceTable relation_of(const Settings& settings, const std::string& name, const
 
 }  // namespace
 
-Result<std::vector<SourceTable>> relations_of(const Settings& settings, const std::vector<ListedTable>& listed,
+Result<std::vector<SourceTable>> relations_of(const CaptureSettings& settings, const std::vector<ListedTable>& listed,
                                               const std::vector<CapturedTable>& tables) {
   std::vector<SourceTable> relations;
   for (size_t i = 0; i < tables.size(); ++i) {
@@ -46,7 +46,7 @@ Result<std::vector<SourceTable>> relations_of(const Settings& settings, const st
   return relations;
 }
 
-Result<std::vector<std::string>> compare_with_relation(const Settings& settings, const CapturedTable& table,
+Result<std::vector<std::string>> compare_with_relation(const CaptureSettings& settings, const CapturedTable& table,
                                                        const SourceTable& relation) {
   const SourceTable current = relation_of(settings, relation.name, table);
   const std::string refresh = fmt::format("run ALTER SOURCE {} REFRESH", settings.source);
@@ -83,6 +83,36 @@ Result<std::vector<std::string>> compare_with_relation(const Settings& settings,
       warn(column, "is generated and is not captured; compute it in a view");
   }
   return warnings;
+}
+
+Result<void> set_table_key(CapturedTable& table, const std::vector<std::string>& key) {
+  table.is_keyless = key.empty();
+  if (table.is_keyless) table.key_format = kRowIdColumn;
+  if (table.is_keyless && table.format.find(kRowIdColumn)) {
+    return fail(SqlState::kDuplicateColumn,
+                fmt::format("it has no key, and a column named {}; list that column in exclude_columns", kRowIdColumn));
+  }
+  for (const std::string& name : key) {
+    const std::optional<size_t> field = table.format.find(name);
+    if (!field)
+      return fail(SqlState::kInvalidTableDefinition,
+                  fmt::format("its key has the excluded column {}; change the column list", name));
+    table.format.key.push_back(*field);
+    const RowFormat::Field& column = table.format.fields[*field];
+    // Integers of all sizes have the same JSON text.
+    const columnar::Type& type = column.type.type;
+    table.key_format +=
+        fmt::format("{}{},{};", column.label, columnar::is_integer(type.kind) ? 0 : static_cast<int>(type.kind), type.scale);
+  }
+  return {};
+}
+
+// The records of another key could be neither replaced nor deleted.
+Result<void> check_key_format(const CapturedTable& table, const TableProgress* progress) {
+  if (progress == nullptr || progress->key_format.empty() || progress->key_format == table.key_format) return {};
+  return fail(SqlState::kInvalidTableDefinition,
+              "its key has other columns or types than the records in its topic; remove the table from the source and add it "
+              "again, or recreate the source");
 }
 
 }  // namespace weir::connect::cdc

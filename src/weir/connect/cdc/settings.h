@@ -1,4 +1,4 @@
-// The options of a PostgreSQL source, validated. Pure.
+// The options that all sources with tables have, validated. Pure.
 #pragma once
 
 #include <cstdint>
@@ -8,50 +8,35 @@
 
 #include "weir/base/error.h"
 #include "weir/base/time.h"
-#include "weir/connect/postgres_server.h"
+#include "weir/connect/options.h"
+#include "weir/database/address.h"
 #include "weir/postgres/quote.h"
-
-namespace weir::connect {
-struct SourceIdentity;
-}  // namespace weir::connect
 
 namespace weir::connect::cdc {
 
 // Stands for an unquoted * in a table pattern.
 inline constexpr char kWildcard = '\1';
 
-struct Settings {
+struct CaptureSettings {
   std::string source;
-  std::string cluster_id;
-  std::string owner;                // in the comment of the publication that this source creates; usually the cluster ID
-  bool adopts_publication = false;  // it also owns the one that a source of this name has created in another cluster
-  PostgresServer server;
+  std::string database;
   std::vector<postgres::TableName> tables;  // these three with their schemas
   std::vector<postgres::TableName> table_patterns;
   std::vector<postgres::TableName> excluded_tables;
   std::vector<postgres::TableName> text_columns;  // these three as relation and column
   std::vector<postgres::TableName> columns;
   std::vector<postgres::TableName> excluded_columns;
-  std::string slot;
-  bool is_slot_named = false;  // by the user
-  std::string publication;
-  bool is_publication_named = false;
-  int64_t retained_wal_bytes_max = 0;
+  bool folds_names = false;  // relations have lowercase names
   int64_t chunk_rows_max = 0;
   bool snapshots_on_schema_change = true;
   bool snapshots_on_database_change = false;
-  bool trims_padding = false;    // applies only if the source has no position yet
-  std::optional<bool> failover;  // by default, if the server has failover slots
   Duration timeout = {};
+
+  // For a statement that must end within `left`: shortens `timeout`, and the time to connect to each host of `address`.
+  void limit_timeout(Duration left, database::Address& address);
 };
 
-Result<Settings> read_settings(const SourceIdentity& identity, Options& options);
-
-// It ends in a hash of `owner`, which distinguishes the sources of different clusters that read the same server.
-std::string default_slot_name(const std::string& owner, const std::string& source);
-// Marks a publication. With an empty `owner`, it is the beginning of all such comments for the source.
-std::string owner_comment(const std::string& owner, const std::string& source);
-// The SQL condition that the source owns the publication with the alias p.
-std::string ownership_condition(const Settings& settings);
+// `schema` is that of tables whose names are not qualified.
+Result<void> read_capture_settings(Options& options, const std::string& schema, CaptureSettings& settings);
 
 }  // namespace weir::connect::cdc

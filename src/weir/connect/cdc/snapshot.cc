@@ -28,6 +28,26 @@ bool Visibility::sees(uint32_t xid) const {
   return age > 0 && !std::binary_search(in_progress.begin(), in_progress.end(), xmax - static_cast<uint64_t>(age));
 }
 
+bool ChunkBuilder::admits_row() {
+  has_dropped_rows_ = bytes_left_ == 0;
+  return !has_dropped_rows_;
+}
+
+void ChunkBuilder::add(const Tuple& row) {
+  Chunk::Row& added = chunk.rows.emplace_back();
+  format_.write_key(added.key, row);
+  format_.write_row(json_, row);
+  added.json = json_;
+  bytes_left_ -= std::min(bytes_left_, added.bytes());
+}
+
+Chunk ChunkBuilder::finish(const ChunkRequest& request) {
+  chunk.table = request.table;
+  chunk.marker = request.marker;
+  chunk.is_last = !has_dropped_rows_ && chunk.rows.size() < request.rows_max;
+  return std::move(chunk);
+}
+
 void SnapshotMerge::restart() { *this = {}; }
 
 void SnapshotMerge::observe(const Visibility& visibility) {

@@ -1,9 +1,9 @@
 // The rule that merges a snapshot into the stream of changes. Pure.
 //
-// A table is read in chunks, each in a transaction of its own and followed by a marker in the WAL. When the stream reaches the
-// marker, the chunk's rows are written, except for keys that a received transaction has changed which the chunk did not see. A
-// transaction can be in the WAL long before it is visible, while it waits for a synchronous standby, so WAL order alone is not
-// enough.
+// A table is read in chunks, each in a transaction of its own and followed by a marker: a message in the WAL, or the end of the
+// binary log. When the stream reaches the marker, the chunk's rows are written, except for keys that a received transaction has
+// changed which the chunk did not see. A transaction can be in the WAL long before it is visible, while it waits for a
+// synchronous standby, so WAL order alone is not enough.
 //
 // Invariants: a chunk is read only after all transactions that may have been received before restart() are visible.
 #pragma once
@@ -14,9 +14,11 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/connect/cdc/events.h"
+
 namespace weir::connect::cdc {
 
-// The value of pg_current_snapshot().
+// The transactions that a query sees, as in pg_current_snapshot(). A MySQL source numbers those that it receives.
 struct Visibility {
   static std::optional<Visibility> parse(std::string_view text);
   // Whether a committed transaction is visible. The stream has only the low 32 bits of its ID.
@@ -25,6 +27,13 @@ struct Visibility {
   uint64_t xmin = 0;
   uint64_t xmax = 0;
   std::vector<uint64_t> in_progress;  // ascending
+};
+
+struct ChunkRequest {
+  size_t table = 0;
+  std::string marker = {};
+  size_t rows_max = 0;
+  size_t bytes_max = 0;
 };
 
 struct Chunk {
@@ -41,6 +50,26 @@ struct Chunk {
   std::vector<Row> rows;
   std::vector<std::string> last_key;  // in text format; for a table without a key, the number of rows so far
   bool is_last = false;
+};
+
+// Collects the rows of a query until they reach a size.
+class ChunkBuilder {
+ public:
+  ChunkBuilder(const RowFormat& format, size_t bytes_max) : format_(format), bytes_left_(bytes_max) {
+    chunk.last_key.resize(format.key.size());
+  }
+  // Call it for each row, and add() unless it returns false.
+  bool admits_row();
+  void add(const Tuple& row);
+  Chunk finish(const ChunkRequest& request);
+
+  Chunk chunk;  // the caller sets last_key
+
+ private:
+  const RowFormat& format_;
+  size_t bytes_left_;
+  bool has_dropped_rows_ = false;
+  std::string json_;
 };
 
 class SnapshotMerge {

@@ -1,4 +1,4 @@
-// Finds the rows in a table's topic that no longer exist in PostgreSQL: after a TRUNCATE or a complete snapshot, these are the
+// Finds the rows in a table's topic that no longer exist in the database: after a TRUNCATE or a complete snapshot, these are the
 // keys whose last record has another generation. Pure.
 //
 // Invariants: the keys in memory take at most about `bytes_max`. If there are more, the topic is scanned several times, each

@@ -8,7 +8,7 @@
 #include "weir/base/is_among.h"
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/time/time_text.h"
-#include "weir/connect/stored_json.h"
+#include "weir/connect/cdc/row_counts.h"
 
 namespace weir::connect::cdc {
 namespace {
@@ -59,12 +59,6 @@ void TableHistory::observe_progress(const CapturedTable& table, const TableProgr
   }
 }
 
-void TableHistory::observe_reread(const IncompleteRow& row) {
-  if (!row.may_be_newer) return;
-  reread.until_us = row.origin.valid_from_us;
-  for (const size_t field : row.missing) reread.columns.insert(row.format->fields[field].column.name);
-}
-
 std::vector<streams::VersionWarning> TableHistory::version_warnings(const CapturedTable& table,
                                                                     const SourceTable& relation) const {
   if (undated.columns.empty() && reread.columns.empty()) return {};
@@ -81,7 +75,7 @@ std::vector<streams::VersionWarning> TableHistory::version_warnings(const Captur
   return warnings;
 }
 
-Result<std::vector<TableHistory>> parse_table_histories(std::string_view text, const Position& position) {
+Result<std::vector<TableHistory>> parse_table_histories(std::string_view text, const CapturePosition& position) {
   std::vector<TableHistory> histories(position.tables.size());
   StoredJson json(text);
   if (json["history"] == nullptr) return histories;
@@ -102,7 +96,7 @@ Result<std::vector<TableHistory>> parse_table_histories(std::string_view text, c
   return fail(ErrorCode::kMalformedFile, "the stored position has an invalid history; drop the source and create it again");
 }
 
-std::string position_text(const Position& position, const std::vector<TableHistory>& histories) {
+std::string with_table_histories(std::string text, const CapturePosition& position, const std::vector<TableHistory>& histories) {
   codec::JsonWriter json;
   json.begin_array();
   for (size_t i = 0; i < histories.size(); ++i) {
@@ -118,7 +112,6 @@ std::string position_text(const Position& position, const std::vector<TableHisto
     }
     json.end_object();
   }
-  std::string text = position_text(position);
   text.insert(text.rfind('}'), ",\"history\":" + json.end_array().take());
   return text;
 }

@@ -9,7 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/connect/cdc/change_decoder.h"
+#include "weir/connect/cdc/captured_table.h"
+#include "weir/connect/source_connector.h"
 #include "weir/streams/cut.h"
 
 namespace weir::connect::cdc {
@@ -28,7 +29,6 @@ struct TableHistory {
   std::vector<size_t> observe_types(const CapturedTable& table);
   // Call it after reading the catalog and for each batch. `time_us` is that of the last transaction.
   void observe_progress(const CapturedTable& table, const TableProgress& progress, int64_t time_us);
-  void observe_reread(const IncompleteRow& row);
   std::vector<streams::VersionWarning> version_warnings(const CapturedTable& table, const SourceTable& relation) const;
 
   std::map<int64_t, ColumnType> types;  // by column number
@@ -38,7 +38,8 @@ struct TableHistory {
 };
 
 // Returns an entry for each table of `position`. Errors: kMalformedFile.
-Result<std::vector<TableHistory>> parse_table_histories(std::string_view text, const Position& position);
-std::string position_text(const Position& position, const std::vector<TableHistory>& histories);
+Result<std::vector<TableHistory>> parse_table_histories(std::string_view text, const CapturePosition& position);
+// Adds them to `text`, the JSON object of `position`.
+std::string with_table_histories(std::string text, const CapturePosition& position, const std::vector<TableHistory>& histories);
 
 }  // namespace weir::connect::cdc

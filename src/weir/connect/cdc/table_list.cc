@@ -8,6 +8,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
+#include "weir/base/text.h"
 
 namespace weir::connect::cdc {
 namespace {
@@ -16,30 +17,6 @@ using postgres::TableName;
 
 constexpr size_t kNamedMatchesMax = 5;
 
-// The arguments are the conditions for the patterns and for the exclusions.
-constexpr std::string_view kMatchingTablesQuery = R"(
-SELECT nspname, relname, relpersistence = 'p' AND NOT relispartition
-FROM pg_class JOIN pg_namespace s ON s.oid = relnamespace
-WHERE relkind IN ('r', 'p') AND nspname !~ '^(pg_|information_schema$)' AND ({}) AND NOT ({})
-ORDER BY nspname <> 'public', nspname, relname)";
-
-std::string like_pattern_of(std::string_view pattern) {
-  std::string like;
-  for (const char c : pattern) {
-    if (c == '%' || c == '_' || c == '\\') like += '\\';
-    like += c == kWildcard ? '%' : c;
-  }
-  return postgres::quote_literal(like);
-}
-
-std::string matches_any_of(const std::vector<TableName>& patterns) {
-  std::string condition = "false";
-  for (const TableName& pattern : patterns)
-    condition +=
-        fmt::format(" OR nspname LIKE {} AND relname LIKE {}", like_pattern_of(pattern.schema), like_pattern_of(pattern.name));
-  return condition;
-}
-
 const SourceTable* relation_with_topic(const std::vector<SourceTable>& declared, const std::string& topic) {
   const auto found = std::ranges::find(declared, topic, &SourceTable::topic);
   return found == declared.end() ? nullptr : &*found;
@@ -47,31 +24,14 @@ const SourceTable* relation_with_topic(const std::vector<SourceTable>& declared,
 
 }  // namespace
 
-std::string topic_of(const Settings& settings, const TableName& table) {
+std::string topic_of(const CaptureSettings& settings, const TableName& table) {
   return topic_name_of(settings.source + "." + table.text());
 }
 
-Task<Result<std::vector<TableName>>> select_tables(postgres::Connection* connection, const Settings* settings,
-                                                   const std::vector<SourceTable>* declared) {
-  std::vector<TableName> selected = settings->tables;
-  if (settings->table_patterns.empty()) co_return selected;
-  WEIR_CO_TRY(const postgres::QueryResult matches,
-              co_await connection->query(fmt::format(kMatchingTablesQuery, matches_any_of(settings->table_patterns),
-                                                     matches_any_of(settings->excluded_tables))));
-  for (size_t row = 0; row < matches.rows.size(); ++row) {
-    TableName name{std::string(matches.text(row, 0)), std::string(matches.text(row, 1))};
-    // A captured table must not lose its topic because it is unlogged for a while.
-    const bool is_wanted = matches.text(row, 2) == "t" || relation_with_topic(*declared, topic_of(*settings, name)) != nullptr;
-    if (is_wanted && !is_among(settings->tables, name)) selected.push_back(std::move(name));
-  }
-  co_return selected;
-}
-
-Result<std::vector<ListedTable>> name_relations(const Settings& settings, const std::vector<TableName>& selected,
+Result<std::vector<ListedTable>> name_relations(const CaptureSettings& settings, const std::vector<TableName>& selected,
                                                 const std::vector<SourceTable>& declared) {
   if (selected.empty()) {
-    return fail(SqlState::kUndefinedTable,
-                fmt::format("no table of database {} matches the option tables", settings.server.address.database));
+    return fail(SqlState::kUndefinedTable, fmt::format("no table of database {} matches the option tables", settings.database));
   }
   std::vector<ListedTable> tables;
   std::set<std::string> taken;
@@ -82,7 +42,9 @@ Result<std::vector<ListedTable>> name_relations(const Settings& settings, const 
   }
   for (ListedTable& table : tables) {
     if (table.declared != nullptr) continue;
-    table.relation = taken.contains(table.name.name) ? table.name.schema + "_" + table.name.name : table.name.name;
+    const auto folded = [&](const std::string& name) { return settings.folds_names ? ascii_lower(name) : name; };
+    table.relation = folded(table.name.name);
+    if (taken.contains(table.relation)) table.relation = folded(table.name.schema) + "_" + table.relation;
     if (taken.insert(table.relation).second) continue;
     return fail(
         SqlState::kDuplicateTable,
@@ -91,8 +53,8 @@ Result<std::vector<ListedTable>> name_relations(const Settings& settings, const 
   return tables;
 }
 
-std::vector<ListedTable> tables_of_relations(const Settings& settings, std::vector<TableName> selected, const Position& position,
-                                             const std::vector<SourceTable>& declared) {
+std::vector<ListedTable> tables_of_relations(const CaptureSettings& settings, std::vector<TableName> selected,
+                                             const CapturePosition& position, const std::vector<SourceTable>& declared) {
   for (const TableProgress& progress : position.tables) {
     if (const auto names = postgres::parse_table_names(progress.name)) selected.push_back(names->front());
   }
@@ -108,7 +70,7 @@ std::vector<ListedTable> tables_of_relations(const Settings& settings, std::vect
   return tables;
 }
 
-std::string new_matches_warning(const Settings& settings, const std::vector<TableName>& selected,
+std::string new_matches_warning(const CaptureSettings& settings, const std::vector<TableName>& selected,
                                 const std::vector<ListedTable>& captured) {
   std::string names;
   size_t count = 0;

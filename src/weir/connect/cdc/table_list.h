@@ -1,8 +1,8 @@
-// Decides which tables a source captures, and the names of their relations.
+// Decides which tables a source captures, and the names of their relations. Pure.
 //
 // Invariants: a relation keeps its table for as long as the options select that table.
 //
-// Errors: those of the connection; kUndefinedTable; kDuplicateTable.
+// Errors: kUndefinedTable; kDuplicateTable.
 #pragma once
 
 #include <string>
@@ -11,7 +11,6 @@
 #include "weir/connect/cdc/position.h"
 #include "weir/connect/cdc/settings.h"
 #include "weir/connect/source_connector.h"
-#include "weir/postgres/connection.h"
 
 namespace weir::connect::cdc {
 
@@ -22,22 +21,18 @@ struct ListedTable {
   bool is_running = false;                // `declared` is in use, and is not about to be replaced
 };
 
-std::string topic_of(const Settings& settings, const postgres::TableName& table);
-
-// The tables that the options name, followed by those that their patterns match now.
-Task<Result<std::vector<postgres::TableName>>> select_tables(postgres::Connection* connection, const Settings* settings,
-                                                             const std::vector<SourceTable>* declared);
+std::string topic_of(const CaptureSettings& settings, const postgres::TableName& table);
 
 // For a statement: gives each selected table a relation. The result points into `declared`.
-Result<std::vector<ListedTable>> name_relations(const Settings& settings, const std::vector<postgres::TableName>& selected,
+Result<std::vector<ListedTable>> name_relations(const CaptureSettings& settings, const std::vector<postgres::TableName>& selected,
                                                 const std::vector<SourceTable>& declared);
 
 // For a running source: the table of each relation, even if it no longer exists. The result points into `declared`.
-std::vector<ListedTable> tables_of_relations(const Settings& settings, std::vector<postgres::TableName> selected,
-                                             const Position& position, const std::vector<SourceTable>& declared);
+std::vector<ListedTable> tables_of_relations(const CaptureSettings& settings, std::vector<postgres::TableName> selected,
+                                             const CapturePosition& position, const std::vector<SourceTable>& declared);
 
 // A warning about the selected tables that are not captured, or "".
-std::string new_matches_warning(const Settings& settings, const std::vector<postgres::TableName>& selected,
+std::string new_matches_warning(const CaptureSettings& settings, const std::vector<postgres::TableName>& selected,
                                 const std::vector<ListedTable>& captured);
 
 }  // namespace weir::connect::cdc

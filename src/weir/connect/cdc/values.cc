@@ -100,6 +100,7 @@ void append_scalar(std::string& out, const ValueType& type, std::string_view tex
       std::replace(out.begin() + start, out.end(), '\n', ' ');
       return;
     }
+    case Encoding::kBytes: return append_string_value(out, base64_encode(as_bytes(text)));
     case Encoding::kBase64:
       if (const auto bytes = columnar::parse_bytea(text)) return append_string_value(out, base64_encode(as_bytes(*bytes)));
       break;

@@ -15,7 +15,7 @@
 namespace weir::connect::cdc {
 
 struct ValueType {
-  enum class Encoding : uint8_t { kString, kBoolean, kNumber, kMoney, kTimestamp, kJson, kBase64, kTrimmed };
+  enum class Encoding : uint8_t { kString, kBoolean, kNumber, kMoney, kTimestamp, kJson, kBase64, kBytes, kTrimmed };
   columnar::Type type = {.kind = columnar::TypeKind::kText};
   Encoding encoding = Encoding::kString;  // for an array, of its elements
   int16_t money_scale = 0;

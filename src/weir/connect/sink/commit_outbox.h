@@ -85,6 +85,7 @@ class CommitOutbox {
   uint64_t missed_offsets() const { return state_.missed_offsets; }
   // Whether the sink has continued in a target whose rows may differ from its result; see take_over().
   bool keeps_other_rows() const { return state_.keeps_other_rows != 0; }
+  void keep_other_rows() { state_.keeps_other_rows = 1; }
   size_t bytes() const { return chunks_.bytes() + even_.table().bytes() + odd_.table().bytes(); }
   uint64_t spilled_bytes() const {
     return chunks_.spilled_bytes() + even_.table().spilled_bytes() + odd_.table().spilled_bytes();

@@ -106,6 +106,11 @@ RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>&
   if (open != nullptr && !sink.definition().connector->stores_progress()) return stopped_while_open(*open, sink);
   if (!outbox.is_behind(target)) {
     Effects lost = follow_own_offsets(known, outbox);
+    // Without progress in the target, any key may have a later row of the original.
+    if (!sink.definition().connector->stores_progress() && outbox.rows().key && !last_recovery_with_state(known)->is_clean()) {
+      outbox.keep_other_rows();
+      lost.push_back({.kind = RecoveryEffect::Kind::kKeepsRows});
+    }
     return {{}, lost.empty() ? std::nullopt : std::optional(std::move(lost))};
   }
   if (open != nullptr) return stopped_while_open(*open, sink);

@@ -3,7 +3,7 @@ import { bytes, duration, plural } from '../../lib/format.js';
 import type { Row } from '../../live/panels.js';
 
 export interface ConnectorStatus {
-  name: string; // postgres, file, lake or http
+  name: string; // postgres, mysql, file, lake or http
   state: 'starting' | 'snapshotting' | 'running' | 'retrying' | 'paused' | 'failed';
   lag_ms: number | null;
   lag_bytes: number | null;

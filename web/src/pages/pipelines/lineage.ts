@@ -58,7 +58,13 @@ export const href_of_vertex = ({ name, kind, object }: Vertex): string | undefin
   object ? href_of('pipelines', name) : kind === 'topic' ? href_of('topics', name) : undefined;
 
 const kTopicsSchema = 'topics.';
-const kSystems: Record<string, string> = { postgres: 'PostgreSQL', file: 'File', lake: 'Data lake', http: 'HTTP service' };
+const kSystems: Record<string, string> = {
+  postgres: 'PostgreSQL',
+  mysql: 'MySQL',
+  file: 'File',
+  lake: 'Data lake',
+  http: 'HTTP service',
+};
 
 export const lineage_of = (all: SqlObject[], mqtt_topics: string[]): Vertex[] => {
   const objects = new Map(all.filter(({ kind }) => kind !== 'index').map((object) => [object.name, object]));
