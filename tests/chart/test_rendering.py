@@ -73,6 +73,10 @@ class Rendering(unittest.TestCase):
         self.assertIn("memory: 2Gi", self.render())
         self.assertNotIn("memory: 2Gi", self.render("--set=resources.limits.memory=1Gi"))
 
+    def test_memory_is_limited_unless_it_is_configured(self):
+        self.assertRegex(self.render("--set=resources.limits.cpu=2"), r"limits:\s+cpu: 2\s+memory: 8Gi")
+        self.assertNotIn("8Gi", self.render("--set=resources.requests.memory=16Gi"))
+
     def test_openshift_assigns_the_user(self):
         self.assertIn("runAsUser: 10001", self.render())
         self.assertNotIn("10001", self.render("--api-versions=security.openshift.io/v1"))

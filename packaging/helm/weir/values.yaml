@@ -34,7 +34,8 @@ storage:
   # Empty selects the default StorageClass.
   className: ""
 
-# Without a request or a limit, a node requests 1 CPU and 2Gi of memory.
+# Without a request or a limit, a node requests 1 CPU and 2Gi of memory, and is limited to 8Gi. SQL may use half of the limit.
+# With only a request for memory there is no limit, so set the option weir.sql.memory.budget too.
 resources: {}
 
 # Options of docs/configuration.md, such as `log.retention.hours: 24`.

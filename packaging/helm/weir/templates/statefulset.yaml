@@ -135,7 +135,11 @@ spec:
           {{- $resources := deepCopy (.Values.resources | default dict) }}
           {{- $requests := dict "cpu" "1" "memory" "2Gi" }}
           {{- range $name, $_ := $resources.limits }}{{ $requests = omit $requests $name }}{{ end }}
-          resources: {{- toYaml (mergeOverwrite (dict "requests" $requests) $resources) | nindent 12 }}
+          {{- $defaults := dict "requests" $requests }}
+          {{- if not (or (dig "requests" "memory" "" $resources) (dig "limits" "memory" "" $resources)) }}
+          {{- $_ := set $defaults "limits" (dict "memory" "8Gi") }}
+          {{- end }}
+          resources: {{- toYaml (mergeOverwrite $defaults $resources) | nindent 12 }}
           securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/weir}
