@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/sink_id.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 
 namespace weir {
@@ -12,9 +13,7 @@ bool is_sql_reader_group(std::string_view group) { return group.starts_with(kSql
 
 RetentionReaders::RetentionReaders(std::string_view list) {
   while (!list.empty()) {
-    const size_t end = std::min(list.find(','), list.size());
-    if (const std::string_view entry = trim(list.substr(0, end)); !entry.empty()) entries_.emplace_back(entry);
-    list.remove_prefix(std::min(end + 1, list.size()));
+    if (const std::string_view entry = trim(take_part(list, ',')); !entry.empty()) entries_.emplace_back(entry);
   }
   std::ranges::sort(entries_);
   entries_.erase(std::ranges::unique(entries_).begin(), entries_.end());
