@@ -51,14 +51,4 @@ CharacterClass character_class(uint32_t code) {
 
 size_t character_width(uint32_t code) { return static_cast<size_t>(utf8proc_charwidth(as_utf8proc(code))); }
 
-size_t display_width(std::string_view text) {
-  size_t width = 0;
-  while (!text.empty()) {
-    const Character character = first_character(text);
-    width += character.is_valid ? character_width(character.code) : 1;
-    text.remove_prefix(character.bytes);
-  }
-  return width;
-}
-
 }  // namespace weir::codec

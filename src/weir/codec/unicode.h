@@ -35,7 +35,5 @@ CharacterClass character_class(uint32_t code);
 // The terminal columns of a character: 0 for combining, format and control characters, 2 for East Asian wide characters and
 // emoji, otherwise 1.
 size_t character_width(uint32_t code);
-// The sum of the widths of the characters in UTF-8 `text`. Each invalid byte counts as one column.
-size_t display_width(std::string_view text);
 
 }  // namespace weir::codec

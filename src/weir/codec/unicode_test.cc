@@ -31,13 +31,11 @@ TEST(Unicode, classifies_characters) {
   EXPECT_EQ(character_class(0x110000), CharacterClass::kOther);
 }
 
-// Property: the width of a string is the number of columns that a terminal uses. Fails if bytes or code points are counted.
+// Property: the width of a character is the number of columns that a terminal uses. Fails if each code point counts as one.
 TEST(Unicode, measures_terminal_width) {
-  EXPECT_EQ(display_width(""), 0u);
-  EXPECT_EQ(display_width("Köln"), 4u);
-  EXPECT_EQ(display_width("e\u0301\u200b\n"), 1u);
-  EXPECT_EQ(display_width("東京🙂"), 6u);
-  EXPECT_EQ(display_width("a\xff\xe6"), 3u);
+  EXPECT_EQ(character_width(U'ö'), 1u);
+  for (const uint32_t code : {U'\u0301', U'\u200b', U'\n'}) EXPECT_EQ(character_width(code), 0u) << code;
+  for (const uint32_t code : {U'東', U'🙂'}) EXPECT_EQ(character_width(code), 2u) << code;
 }
 
 }  // namespace
