@@ -1,4 +1,4 @@
-// The coroutine vocabulary: TaskGroup, WaitQueue, Event, Semaphore, Channel, StopToken, TimerQueue, LocalShard.
+// The coroutine vocabulary: TaskGroup, WaitQueue, Event, Semaphore, StopToken, TimerQueue, LocalShard.
 #include <algorithm>
 #include <memory>
 #include <vector>
@@ -7,7 +7,6 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
-#include "weir/runtime/channel.h"
 #include "weir/runtime/local_shard.h"
 #include "weir/runtime/manual_executor.h"
 #include "weir/runtime/semaphore.h"
@@ -187,68 +186,6 @@ TEST(Semaphore, permits_are_conserved) {
     EXPECT_TRUE(group.empty()) << "seed " << seed;
     EXPECT_EQ(semaphore.available(), 5) << "seed " << seed;
   }
-}
-
-// Property: items come out in the order in which they went in, senders wait while it is full, and after close what is left is
-// still received.
-TEST(Channel, bounded_ordered_and_drained_after_close) {
-  ManualExecutor executor;
-  Channel<std::unique_ptr<int>> channel(2);
-  TaskGroup group(executor);
-  group.spawn(
-      [](Executor* executor, Channel<std::unique_ptr<int>>* channel) -> Task<void> {
-        for (int i = 0; i < 100; ++i) {
-          const Result<void> sent = co_await channel->send(*executor, std::make_unique<int>(i));
-          EXPECT_TRUE(sent);
-          EXPECT_LE(channel->size(), 2u);
-        }
-        channel->close();
-      },
-      &executor, &channel);
-  executor.run_ready();
-  EXPECT_EQ(channel.size(), 2u);
-  const int received = executor.run([](Executor* executor, Channel<std::unique_ptr<int>>* channel) -> Task<int> {
-    for (int i = 0;; ++i) {
-      const Result<std::unique_ptr<int>> item = co_await channel->receive(*executor);
-      if (!item) {
-        EXPECT_EQ(item.error().code(), ErrorCode::kUnavailable);
-        co_return i;
-      }
-      EXPECT_EQ(**item, i);
-    }
-  }(&executor, &channel));
-  EXPECT_EQ(received, 100);
-  auto item = std::make_unique<int>(1);
-  EXPECT_FALSE(channel.try_send(item));
-  EXPECT_NE(item, nullptr);
-}
-
-// Property: every waiting receiver gets an item when there are enough. Fails on a lost wake-up.
-TEST(Channel, many_receivers) {
-  ManualExecutor executor;
-  Channel<int> channel(3);
-  TaskGroup group(executor);
-  int total = 0;
-  for (int i = 0; i < 20; ++i) {
-    group.spawn(
-        [](Executor* executor, Channel<int>* channel, int* total) -> Task<void> {
-          const Result<int> item = co_await channel->receive(*executor);
-          *total += item.value_or(0);
-        },
-        &executor, &channel, &total);
-  }
-  executor.run_ready();
-  for (int i = 0; i < 20; ++i) {
-    group.spawn(
-        [](Executor* executor, Channel<int>* channel) -> Task<void> {
-          const Result<void> sent = co_await channel->send(*executor, 1);
-          EXPECT_TRUE(sent);
-        },
-        &executor, &channel);
-  }
-  executor.run_ready();
-  EXPECT_EQ(total, 20);
-  EXPECT_TRUE(group.empty());
 }
 
 struct NotedTimer final : Timer {

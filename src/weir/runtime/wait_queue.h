@@ -1,5 +1,5 @@
 // Where coroutines wait for one another: a queue of suspended waiters, each of which ends by notification, deadline or
-// stop, whichever comes first. Channel, Semaphore, Event and every long poll stand on it.
+// stop, whichever comes first. Semaphore, Event and every long poll stand on it.
 //
 //   Result<void> woken = co_await queue.wait(executor, deadline, stop);
 //

@@ -11,6 +11,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/split.h"
+
 namespace weir::runtime {
 namespace {
 
@@ -63,13 +65,6 @@ class ProgramSymbols {
   uint64_t names_offset_ = 0;
 };
 
-// Removes and returns the text before `separator`.
-std::string_view take_report_field(std::string_view& text, char separator) {
-  const std::string_view field = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), field.size() + 1));
-  return field;
-}
-
 uint64_t report_number(std::string_view digits) {
   uint64_t number = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
@@ -77,8 +72,8 @@ uint64_t report_number(std::string_view digits) {
 }
 
 void take_activity(std::string_view line, std::string_view& text, CrashReport& report) {
-  const bool is_object = take_report_field(line, ' ') == "object";
-  const uint64_t hash = report_number(take_report_field(line, ' '));
+  const bool is_object = take_part(line, ' ') == "object";
+  const uint64_t hash = report_number(take_part(line, ' '));
   const std::string_view name = text.substr(0, report_number(line));
   text.remove_prefix(std::min(text.size(), name.size() + 1));
   if (report.kind != Activity::Kind::kNone) return;
@@ -93,7 +88,7 @@ CrashReport parse_crash_report(std::string_view text) {
   const ProgramSymbols symbols;
   CrashReport report;
   while (!text.empty()) {
-    const std::string_view line = take_report_field(text, '\n');
+    const std::string_view line = take_part(text, '\n');
     if (line == "out-of-memory") {
       report.is_out_of_memory = true;
     } else if (line.starts_with("object ") || line.starts_with("statement ")) {

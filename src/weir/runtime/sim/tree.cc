@@ -4,6 +4,7 @@
 #include <set>
 
 #include "weir/base/assert.h"
+#include "weir/base/split.h"
 
 namespace weir::runtime {
 
@@ -16,9 +17,7 @@ SimTree::SimTree() : root_(std::make_shared<SimInode>()) { root_->is_directory =
 std::vector<std::string> SimTree::split(std::string_view path) {
   std::vector<std::string> names;
   while (!path.empty()) {
-    const size_t slash = std::min(path.find('/'), path.size());
-    const std::string_view name = path.substr(0, slash);
-    path.remove_prefix(std::min(slash + 1, path.size()));
+    const std::string_view name = take_part(path, '/');
     if (name.empty() || name == ".") continue;
     if (name != "..")
       names.emplace_back(name);
