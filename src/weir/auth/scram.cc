@@ -6,6 +6,7 @@
 
 #include "weir/auth/scram_proof.h"
 #include "weir/base/assert.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 
 namespace weir::auth {
@@ -40,12 +41,7 @@ Bytes server_key_of(Hash hash, ByteView salted) { return hmac(hash, salted, as_b
 class Parts {
  public:
   explicit Parts(std::string_view text) : rest_(text) {}
-  std::string_view next() {
-    const size_t comma = std::min(rest_.find(','), rest_.size());
-    const std::string_view part = rest_.substr(0, comma);
-    rest_.remove_prefix(std::min(comma + 1, rest_.size()));
-    return part;
-  }
+  std::string_view next() { return take_part(rest_, ','); }
   // The value of the next attribute, if its name is `name`.
   std::optional<std::string_view> value(char name) {
     const std::string_view part = next();

@@ -21,7 +21,6 @@
 namespace weir::auth {
 
 inline constexpr int32_t kIterationsMin = 4096;
-inline constexpr int32_t kIterationsMax = 16384;
 inline constexpr size_t kSaltBytes = 20;
 inline constexpr size_t kNonceBytes = 18;
 

@@ -1,5 +1,6 @@
 #include "weir/http/outbound.h"
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 
 #include <algorithm>
@@ -80,9 +81,7 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
   OutboundRules rules;
   rules.public_ = rules.private_ = false;
   for (size_t count = 0; !text.empty(); ++count) {
-    const size_t comma = std::min(text.find(','), text.size());
-    const std::string_view word = trim(text.substr(0, comma), " \t");
-    text.remove_prefix(std::min(comma + 1, text.size()));
+    const std::string_view word = trim(take_part(text, ','), " \t");
     if (word.empty()) continue;
     if (count >= kRulesMax) return fail(ErrorCode::kInvalidArgument, fmt::format("at most {} rules are allowed", kRulesMax));
 

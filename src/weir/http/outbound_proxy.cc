@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
 #include "weir/http/url.h"
@@ -19,9 +20,7 @@ std::string domain_suffix(std::string_view name) { return "." + ascii_lower(trim
 Result<OutboundProxy> OutboundProxy::parse(std::string_view url, std::string_view exclusions) {
   OutboundProxy proxy;
   while (!exclusions.empty()) {
-    const size_t comma = std::min(exclusions.find(','), exclusions.size());
-    const std::string_view entry = trim(exclusions.substr(0, comma));
-    exclusions.remove_prefix(std::min(comma + 1, exclusions.size()));
+    const std::string_view entry = trim(take_part(exclusions, ','));
     if (entry.empty()) continue;
     std::string domain = domain_suffix(entry.substr(entry.starts_with("*.") ? 1 : 0));
     if (const std::optional<IpNetwork> network = IpNetwork::parse(trim(entry, "[]"))) {

@@ -66,7 +66,6 @@ bool RequestParser::feed(std::string_view bytes) {
 }
 
 bool RequestParser::is_complete() const { return state_->parser.is_done(); }
-bool RequestParser::is_empty() const { return pending_.empty() && !state_->parser.got_some(); }
 bool RequestParser::keep_alive() const { return state_->parser.get().keep_alive(); }
 bool RequestParser::takes_chunks() const { return state_->parser.get().version() >= 11; }
 

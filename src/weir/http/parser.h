@@ -43,8 +43,6 @@ class RequestParser {
   // take() gives a request: it is complete, or its head is and the body comes in pieces.
   bool is_ready() const { return is_complete() || is_in_pieces(); }
   bool is_complete() const;
-  // Nothing of the next request is there.
-  bool is_empty() const;
   // The head is there, and the client waits for a word before it sends the body (Expect: 100-continue).
   bool awaits_continue() const;
   bool keep_alive() const;

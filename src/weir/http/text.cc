@@ -3,19 +3,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
 
 namespace weir::http {
 namespace {
-
-// Removes the text up to and including `mark` from `rest`, and returns it without `mark`.
-std::string_view next_part(std::string_view& rest, char mark) {
-  const size_t end = std::min(rest.find(mark), rest.size());
-  const std::string_view part = rest.substr(0, end);
-  rest.remove_prefix(std::min(end + 1, rest.size()));
-  return part;
-}
 
 // Parses "0.85" as thousandths. An invalid value counts as 1, as in browsers.
 int quality(std::string_view text) {
@@ -70,7 +63,7 @@ std::vector<std::string_view> list_elements(const std::vector<Field>& fields, st
   for (const Field& field : fields) {
     if (!equals_ignore_case(field.name, name)) continue;
     for (std::string_view rest = field.value; !rest.empty();) {
-      if (const std::string_view element = trimmed(next_part(rest, ',')); !element.empty()) elements.push_back(element);
+      if (const std::string_view element = trimmed(take_part(rest, ',')); !element.empty()) elements.push_back(element);
     }
   }
   return elements;
@@ -79,9 +72,9 @@ std::vector<std::string_view> list_elements(const std::vector<Field>& fields, st
 std::optional<std::vector<Field>> parse_query(std::string_view query) {
   std::vector<Field> fields;
   while (!query.empty()) {
-    std::string_view value = next_part(query, '&');
+    std::string_view value = take_part(query, '&');
     if (value.empty()) continue;
-    const std::string_view name = next_part(value, '=');
+    const std::string_view name = take_part(value, '=');
     auto decoded_name = codec::percent_decoded(name, true);
     auto decoded_value = codec::percent_decoded(value, true);
     if (!decoded_name || !decoded_value) return std::nullopt;
@@ -98,13 +91,13 @@ int accept_quality(std::string_view accept, std::string_view media_type) {
   int best = 0;
   int wanted = 0;
   while (!accept.empty()) {
-    std::string_view rest = next_part(accept, ',');
-    const int exact = exactness(trimmed(next_part(rest, ';')), media_type);
+    std::string_view rest = take_part(accept, ',');
+    const int exact = exactness(trimmed(take_part(rest, ';')), media_type);
     if (exact <= best) continue;
     best = exact;
     wanted = 1000;
     while (!rest.empty()) {
-      const std::string_view parameter = trimmed(next_part(rest, ';'));
+      const std::string_view parameter = trimmed(take_part(rest, ';'));
       if (parameter.starts_with("q=") || parameter.starts_with("Q=")) wanted = quality(parameter.substr(2));
     }
   }

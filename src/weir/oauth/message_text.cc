@@ -9,11 +9,6 @@
 
 namespace weir::oauth {
 
-std::string_view member_text(const codec::JsonValue& object, std::string_view name) {
-  const codec::JsonValue* const found = object.field(name);
-  return found == nullptr || found->kind != codec::JsonValue::Kind::kText ? std::string_view() : std::string_view(found->text);
-}
-
 std::string error_line(std::string_view error, std::string_view description) {
   constexpr size_t kLineBytesMax = 300;
   std::string line = fmt::format("{}{}{}", error, error.empty() || description.empty() ? "" : ": ", description);

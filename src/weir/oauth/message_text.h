@@ -8,8 +8,6 @@
 
 namespace weir::oauth {
 
-// Empty if the member is missing or is not a string.
-std::string_view member_text(const codec::JsonValue& object, std::string_view name);
 // The provider's "error" and "error_description" as one short line.
 std::string error_line(std::string_view error, std::string_view description = "");
 // The claims of a JWT, which is not validated. Errors: kInvalidArgument.

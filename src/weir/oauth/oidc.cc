@@ -8,6 +8,7 @@
 #include "weir/auth/digest.h"
 #include "weir/auth/principal.h"
 #include "weir/base/text.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/percent.h"
 #include "weir/http/text.h"
 #include "weir/http/url.h"
@@ -42,7 +43,7 @@ bool list_omits(const JsonValue& document, std::string_view name, std::string_vi
 }
 
 Result<std::string> endpoint_in(const JsonValue& document, std::string_view name) {
-  const std::string_view url = member_text(document, name);
+  const std::string_view url = string_member(document, name);
   if (!is_protected_url(url)) return unusable_metadata(fmt::format("has no https URL in {}", name));
   return std::string(url);
 }
@@ -62,7 +63,7 @@ std::string discovery_url(std::string_view issuer) {
 Result<OidcMetadata> parse_oidc_metadata(std::string_view text, const OidcSettings& settings) {
   const Result<JsonValue> document = codec::parse_json(text);
   if (!document) return unusable_metadata("is not JSON; check weir.http.oidc.issuer.url");
-  if (const std::string_view issuer = member_text(*document, "issuer"); issuer != settings.issuer) {
+  if (const std::string_view issuer = string_member(*document, "issuer"); issuer != settings.issuer) {
     return unusable_metadata(
         fmt::format(R"(has the issuer "{}", but weir.http.oidc.issuer.url is "{}")", error_line(issuer), settings.issuer));
   }
@@ -72,7 +73,7 @@ Result<OidcMetadata> parse_oidc_metadata(std::string_view text, const OidcSettin
   WEIR_TRY(metadata.authorization_url, endpoint_in(*document, "authorization_endpoint"));
   WEIR_TRY(metadata.token_url, endpoint_in(*document, "token_endpoint"));
   WEIR_TRY(metadata.keys_url, endpoint_in(*document, "jwks_uri"));
-  if (!member_text(*document, "userinfo_endpoint").empty()) {
+  if (!string_member(*document, "userinfo_endpoint").empty()) {
     WEIR_TRY(metadata.userinfo_url, endpoint_in(*document, "userinfo_endpoint"));
   }
   if (settings.logs_out) {
@@ -157,10 +158,10 @@ http::Request code_request(const OidcMetadata& metadata, const OidcSettings& set
 
 Result<JsonValue> id_token_claims(std::string_view token, const OidcSettings& settings, const LoginAttempt& attempt) {
   WEIR_TRY(JsonValue claims, unverified_claims(token));
-  if (member_text(claims, "nonce") != attempt.nonce) return login_rejected("the ID token belongs to another login (nonce)");
+  if (string_member(claims, "nonce") != attempt.nonce) return login_rejected("the ID token belongs to another login (nonce)");
   const JsonValue* const audiences = claims.field("aud");
   const bool needs_party = claims.field("azp") != nullptr || (audiences != nullptr && audiences->items.size() > 1);
-  if (needs_party && member_text(claims, "azp") != settings.client.id)
+  if (needs_party && string_member(claims, "azp") != settings.client.id)
     return login_rejected("the ID token was not issued to this client (azp)");
   return claims;
 }
@@ -172,12 +173,12 @@ bool needs_userinfo(const JsonValue& claims, std::string_view claim) {
 Result<JsonValue> userinfo_claims(std::string_view text, std::string_view subject) {
   Result<JsonValue> claims = codec::parse_json(text);
   if (!claims) return login_rejected("the UserInfo response is not JSON");
-  if (member_text(*claims, "sub") != subject) return login_rejected("the UserInfo response is about another user (sub)");
+  if (string_member(*claims, "sub") != subject) return login_rejected("the UserInfo response is about another user (sub)");
   return claims;
 }
 
 Result<std::string> user_in_claims(const JsonValue& claims, std::string_view claim) {
-  const std::string_view user = member_text(claims, claim);
+  const std::string_view user = string_member(claims, claim);
   if (user.empty()) {
     return login_rejected(fmt::format(
         R"(the identity provider sent no string claim "{}"; check weir.http.oidc.user.claim and weir.http.oidc.scopes)", claim));

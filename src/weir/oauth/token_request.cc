@@ -9,6 +9,7 @@
 #include "weir/auth/signature.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/percent.h"
 #include "weir/oauth/message_text.h"
 
@@ -35,7 +36,7 @@ std::optional<double> member_number(const JsonValue& object, std::string_view na
 // The provider's error as one short line.
 std::string provider_error(const http::Response& response) {
   const Result<JsonValue> value = codec::parse_json(response.body);
-  const std::string line = value ? error_line(member_text(*value, "error"), member_text(*value, "error_description")) : "";
+  const std::string line = value ? error_line(string_member(*value, "error"), string_member(*value, "error_description")) : "";
   return line.empty() ? fmt::format("the server returned HTTP status {}", response.status) : line;
 }
 
@@ -78,11 +79,11 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
   if (!value || value->kind != JsonValue::Kind::kObject) {
     return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response is not a JSON object");
   }
-  std::string_view text = member_text(*value, "access_token");
-  if (text.empty()) text = member_text(*value, "id_token");
+  std::string_view text = string_member(*value, "access_token");
+  if (text.empty()) text = string_member(*value, "id_token");
   if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response has no access_token");
   Token token{.text = auth::Secret(std::string(text)), .expires_at = expiry_of(text)};
-  token.id_token = auth::Secret(std::string(member_text(*value, "id_token")));
+  token.id_token = auth::Secret(std::string(string_member(*value, "id_token")));
   constexpr double kSecondsMax = 1e10;
   const std::optional<double> lifetime = member_number(*value, "expires_in");
   if (!token.expires_at && lifetime)

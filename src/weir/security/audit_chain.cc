@@ -9,6 +9,7 @@
 #include "weir/auth/digest.h"
 #include "weir/base/bytes.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
 
 namespace weir::security {
@@ -20,16 +21,6 @@ std::string utc_text(TimestampMs at) {
   const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(at)};
   const auto second = std::chrono::floor<std::chrono::seconds>(time);
   return fmt::format("{:%FT%T}.{:03}Z", second, (time - second).count());
-}
-
-std::string audit_text(const codec::JsonValue& record, std::string_view name) {
-  const codec::JsonValue* const field = record.field(name);
-  return field == nullptr ? "" : field->text;
-}
-
-int64_t audit_number(const codec::JsonValue& record, std::string_view name, int64_t otherwise) {
-  const codec::JsonValue* const field = record.field(name);
-  return field == nullptr ? otherwise : field->whole.value_or(otherwise);
 }
 
 }  // namespace
@@ -64,19 +55,19 @@ std::string AuditChain::add(const AuditEntry& entry) {
 Result<AuditRecord> parse_audit_record(std::string_view value) {
   const Result<codec::JsonValue> parsed = codec::parse_json(value);
   if (!parsed) return fail(ErrorCode::kInvalidRecord, "the record is not valid JSON: " + parsed.error().message());
-  AuditRecord record{.at = audit_text(*parsed, "at"),
-                     .node = audit_number(*parsed, "node", -1),
-                     .number = static_cast<uint64_t>(std::max<int64_t>(audit_number(*parsed, "number", 0), 0)),
-                     .previous_hash = audit_text(*parsed, "after")};
+  AuditRecord record{.at = member_or_null(*parsed, "at").text,
+                     .node = member_or_null(*parsed, "node").whole.value_or(-1),
+                     .number = static_cast<uint64_t>(std::max<int64_t>(member_or_null(*parsed, "number").whole.value_or(0), 0)),
+                     .previous_hash = member_or_null(*parsed, "after").text};
   if (record.node < 0 || record.number == 0)
     return fail(ErrorCode::kInvalidRecord, "the record lacks a valid \"node\" or \"number\"");
-  record.entry = {.principal = audit_text(*parsed, "who"),
-                  .address = audit_text(*parsed, "from"),
-                  .action = audit_text(*parsed, "did"),
-                  .resource = audit_text(*parsed, "to"),
-                  .details = audit_text(*parsed, "how"),
-                  .outcome = audit_text(*parsed, "outcome"),
-                  .count = static_cast<uint64_t>(std::max<int64_t>(audit_number(*parsed, "times", 1), 1))};
+  record.entry = {.principal = member_or_null(*parsed, "who").text,
+                  .address = member_or_null(*parsed, "from").text,
+                  .action = member_or_null(*parsed, "did").text,
+                  .resource = member_or_null(*parsed, "to").text,
+                  .details = member_or_null(*parsed, "how").text,
+                  .outcome = member_or_null(*parsed, "outcome").text,
+                  .count = static_cast<uint64_t>(std::max<int64_t>(member_or_null(*parsed, "times").whole.value_or(1), 1))};
   if (record.entry.outcome == kDone) record.entry.outcome.clear();
   return record;
 }

@@ -1,6 +1,7 @@
 #include "weir/security/authorizer.h"
 
 #include "weir/base/ip_address.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/base/weir_topics.h"
 
@@ -26,10 +27,8 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
   options.is_enabled = !value("authorizer.class.name").empty();
   options.allows_without_acl = value("allow.everyone.if.no.acl.found") == "true";
   for (std::string_view rest = value("super.users"); !rest.empty();) {
-    const size_t end = std::min(rest.find(';'), rest.size());
-    const std::string_view one = trim(rest.substr(0, end), " ");
+    const std::string_view one = trim(take_part(rest, ';'), " ");
     if (!one.empty()) options.super_users.emplace(one);
-    rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   return options;
 }

@@ -8,6 +8,7 @@
 
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 
 namespace weir::security {
 namespace {
@@ -18,18 +19,15 @@ std::unexpected<Error> invalid_token(std::string why) {
   return fail(ErrorCode::kSaslAuthenticationFailed, "the token " + std::move(why));
 }
 
-std::string_view text_in(const JsonValue& object, std::string_view name) {
-  const JsonValue* const found = object.field(name);
-  return found == nullptr || found->kind != JsonValue::Kind::kText ? std::string_view() : std::string_view(found->text);
+std::optional<Bytes> bytes_in(const JsonValue& object, std::string_view name) {
+  return base64url_decode(string_member(object, name));
 }
 
-std::optional<Bytes> bytes_in(const JsonValue& object, std::string_view name) { return base64url_decode(text_in(object, name)); }
-
 Result<auth::PublicKey> public_key_in(const JsonValue& object) {
-  const std::string_view type = text_in(object, "kty");
+  const std::string_view type = string_member(object, "kty");
   if (type == "RSA")
     return auth::PublicKey::rsa(bytes_in(object, "n").value_or(Bytes()), bytes_in(object, "e").value_or(Bytes()));
-  if (type == "EC" && text_in(object, "crv") == "P-256")
+  if (type == "EC" && string_member(object, "crv") == "P-256")
     return auth::PublicKey::p256(bytes_in(object, "x").value_or(Bytes()), bytes_in(object, "y").value_or(Bytes()));
   return fail(ErrorCode::kInvalidArgument, "unsupported key type");
 }
@@ -66,14 +64,14 @@ Result<TokenParts> parts_of_token(std::string_view token) {
 
 // Errors: those of check_jwt().
 Result<void> check_signature(const TokenParts& parts, const std::vector<SigningKey>& keys, bool accepts_unsecured) {
-  const std::string_view algorithm = text_in(parts.header, "alg");
+  const std::string_view algorithm = string_member(parts.header, "alg");
   if (accepts_unsecured) {
     if (algorithm == "none" && parts.signature.empty()) return {};
     return invalid_token("is signed, but this listener has no keys to verify it");
   }
   if (algorithm != "RS256" && algorithm != "ES256") return invalid_token("is not signed with RS256 or ES256");
   if (parts.header.field("crit") != nullptr) return invalid_token("requires unsupported extensions (crit)");
-  const std::string_view id = text_in(parts.header, "kid");
+  const std::string_view id = string_member(parts.header, "kid");
   bool is_known = false;
   for (const SigningKey& one : keys) {
     if ((!id.empty() && one.id != id) || one.key.algorithm() != algorithm) continue;
@@ -131,10 +129,10 @@ Result<std::vector<SigningKey>> parse_signing_keys(std::string_view text) {
     return fail(ErrorCode::kInvalidArgument, "the key set has no \"keys\" array");
   std::vector<SigningKey> keys;
   for (const JsonValue& one : listed->items) {
-    const std::string_view use = text_in(one, "use");
+    const std::string_view use = string_member(one, "use");
     Result<auth::PublicKey> key = public_key_in(one);
     if (key && (use.empty() || use == "sig") && keys.size() < kKeysMax)
-      keys.push_back({std::string(text_in(one, "kid")), std::move(*key)});
+      keys.push_back({std::string(string_member(one, "kid")), std::move(*key)});
   }
   if (keys.empty()) return fail(ErrorCode::kInvalidArgument, "the key set has no RS256 or ES256 signing key");
   return keys;
@@ -163,13 +161,13 @@ Result<auth::Bearer> check_jwt(std::string_view token, const std::vector<Signing
   WEIR_TRY(const TokenParts parts, parts_of_token(token));
   WEIR_CHECK(check_signature(parts, keys, rules.accepts_unsecured));
   WEIR_TRY(const TimestampMs end, check_times(parts.claims, rules, now));
-  if (!rules.issuer.empty() && text_in(parts.claims, "iss") != rules.issuer)
+  if (!rules.issuer.empty() && string_member(parts.claims, "iss") != rules.issuer)
     return invalid_token("has an unexpected issuer (iss)");
   if (!rules.audiences.empty() && !names_one_of(parts.claims.field("aud"), rules.audiences))
     return invalid_token("has an unexpected audience (aud)");
   if (!is_scope(parts.claims.field(rules.scope_claim)))
     return invalid_token("has a scope that is not a string or an array of strings");
-  const std::string_view user = text_in(parts.claims, rules.user_claim);
+  const std::string_view user = string_member(parts.claims, rules.user_claim);
   if (user.empty() || user == "*") return invalid_token(fmt::format("has no valid user name ({})", rules.user_claim));
   WEIR_TRY(std::vector<std::string> groups, groups_in_claims(parts.claims, rules.groups_claim));
   return auth::Bearer{.user = std::string(user),

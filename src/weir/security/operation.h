@@ -37,7 +37,6 @@ enum class ResourceType : int8_t {
   kDelegationToken = 6,
   kUser = 7
 };
-inline constexpr int8_t kResourceTypeMin = 2;
 inline constexpr int8_t kResourceTypeMax = 7;
 
 enum class PatternType : int8_t { kAny = 1, kMatch = 2, kLiteral = 3, kPrefixed = 4 };
