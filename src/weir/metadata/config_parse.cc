@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/iso_duration.h"
+#include "weir/base/text.h"
 #include "weir/metadata/config_table.h"
 
 namespace weir::metadata {
@@ -28,12 +29,6 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
     if (at == std::string_view::npos) return parts;
     text.remove_prefix(at + 1);
   }
-}
-
-bool equal_any_case(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, [](char x, char y) {
-    return std::tolower(static_cast<unsigned char>(x)) == std::tolower(static_cast<unsigned char>(y));
-  });
 }
 
 struct Limits {
@@ -146,7 +141,7 @@ Result<ConfigValue> parse_text(const ConfigOption& option, std::string_view text
   if (check.kind == ConfigCheck::Kind::kOneOf || check.kind == ConfigCheck::Kind::kOneOfAnyCase) {
     const bool any_case = check.kind == ConfigCheck::Kind::kOneOfAnyCase;
     const bool known = std::ranges::any_of(split(check.members, ','), [&](std::string_view member) {
-      return any_case ? equal_any_case(member, text) : is_member(member, text);
+      return any_case ? equals_ignore_case(member, text) : is_member(member, text);
     });
     if (!known) return bad_value(option, text, fmt::format("expected {}", allowed_text(option)));
   }
@@ -157,8 +152,8 @@ Result<ConfigValue> parse_by_type(const ConfigOption& option, std::string_view t
   if (is_whole(option.type)) return parse_whole(option, text);
   switch (option.type) {
     case ConfigType::kBoolean:
-      if (equal_any_case(text, "true")) return ConfigValue(true);
-      if (equal_any_case(text, "false")) return ConfigValue(false);
+      if (equals_ignore_case(text, "true")) return ConfigValue(true);
+      if (equals_ignore_case(text, "false")) return ConfigValue(false);
       return bad_value(option, text, "expected true or false");
     case ConfigType::kDouble: return parse_real(option, text);
     case ConfigType::kList: return parse_list(option, text);

@@ -396,9 +396,4 @@ std::set<Uuid> MetadataDelta::deleted_topics() const {
   return ids;
 }
 
-bool MetadataDelta::empty() const {
-  return changes_.topics.empty() && changes_.brokers.empty() && changes_.configs.empty() && !changes_.features &&
-         !changes_.acls && !changes_.scram && !changes_.quotas && !changes_.tokens;
-}
-
 }  // namespace weir::metadata

@@ -47,7 +47,6 @@ class MetadataDelta {
   bool scram_changed() const { return changes_.scram; }
   bool quotas_changed() const { return changes_.quotas; }
   bool tokens_changed() const { return changes_.tokens; }
-  bool empty() const;
   // Between the records that begin and end a metadata transaction (KIP-868): such a delta must not be published yet.
   bool in_transaction() const { return saved_ != nullptr; }
 

@@ -62,7 +62,6 @@ class Membership {
   // Stops the heartbeats.
   runtime::Task<void> stop();
 
-  BrokerEpoch epoch() const { return epoch_; }
   // False if the controller may have fenced this broker and moved its partitions without the local image showing it.
   bool has_session() const;
   // How long the heartbeats have gone without a response.

@@ -2,7 +2,8 @@
 
 #include <fmt/core.h>
 
-#include "weir/storage/text_fields.h"
+#include "weir/base/split.h"
+#include "weir/base/text.h"
 
 namespace weir::metadata {
 
@@ -13,9 +14,9 @@ std::string MirrorPartition::encode() const {
 }
 
 MirrorPartition MirrorPartition::decode(std::string_view text) {
-  const std::vector<std::string_view> fields = storage::split_fields(text);
+  const std::vector<std::string_view> fields = nonempty_parts(text, " \t");
   const auto field = [&](size_t index, int64_t fallback) {
-    const auto number = index < fields.size() ? storage::parse_number<int64_t>(fields[index]) : std::nullopt;
+    const auto number = index < fields.size() ? parse_integer<int64_t>(fields[index]) : std::nullopt;
     return number && *number >= 0 ? *number : fallback;
   };
   return {.mirror_id = fields.empty() ? Uuid() : Uuid::parse(fields[0]).value_or(Uuid()),

@@ -277,15 +277,4 @@ void Core::abandon_election() {
   become_unattached(state_.random_delay(state_.options.election_jitter_max));
 }
 
-std::string_view role_name(Role role) {
-  switch (role) {
-    case Role::kUnattached: return "unattached";
-    case Role::kFollower: return "follower";
-    case Role::kProspective: return "prospective";
-    case Role::kCandidate: return "candidate";
-    case Role::kLeader: return "leader";
-  }
-  WEIR_UNREACHABLE(static_cast<int>(role));
-}
-
 }  // namespace weir::raft

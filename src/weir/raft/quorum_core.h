@@ -112,6 +112,4 @@ class Core {
   bool shutting_down_ = false;
 };
 
-std::string_view role_name(Role role);
-
 }  // namespace weir::raft

@@ -1,10 +1,10 @@
 #include "weir/raft/snapshot.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/storage/segment_files.h"
 
 namespace weir::raft {
@@ -14,14 +14,6 @@ constexpr std::string_view kSuffix = ".checkpoint";
 constexpr size_t kOffsetDigits = 20;
 constexpr size_t kEpochDigits = 10;
 constexpr size_t kSnapshotBatchBytes = 1u << 20;  // a data batch is closed when it has this many
-
-template <typename T>
-std::optional<T> digits(std::string_view text) {
-  T value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size() || value < 0) return std::nullopt;
-  return value;
-}
 
 // Cuts the values into data batches and hands each to `write`.
 class SnapshotBatches {
@@ -94,8 +86,8 @@ std::optional<SnapshotId> parse_snapshot_file_name(std::string_view name) {
       name[kOffsetDigits] != '-') {
     return std::nullopt;
   }
-  const auto end = digits<int64_t>(name.substr(0, kOffsetDigits));
-  const auto epoch = digits<int32_t>(name.substr(kOffsetDigits + 1, kEpochDigits));
+  const auto end = parse_integer<int64_t>(name.substr(0, kOffsetDigits), {.min = 0});
+  const auto epoch = parse_integer<int32_t>(name.substr(kOffsetDigits + 1, kEpochDigits), {.min = 0});
   if (!end || !epoch) return std::nullopt;
   return SnapshotId{Offset(*end), LeaderEpoch(*epoch)};
 }

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/storage/text_fields.h"
+#include "weir/base/text.h"
 
 namespace weir::storage {
 namespace {
@@ -18,7 +18,7 @@ std::optional<int64_t> integer_member(std::string_view text, std::string_view na
   if (!rest.starts_with(':')) return std::nullopt;
   rest.remove_prefix(1);
   rest.remove_prefix(std::min(rest.find_first_not_of(" \t\r\n"), rest.size()));
-  return parse_number<int64_t>(rest.substr(0, rest.find_first_not_of("-0123456789")));
+  return parse_integer<int64_t>(rest.substr(0, rest.find_first_not_of("-0123456789")));
 }
 
 }  // namespace

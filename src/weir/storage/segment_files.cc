@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/storage/text_fields.h"
+#include "weir/base/text.h"
 
 namespace weir::storage {
 namespace {
@@ -16,7 +16,7 @@ std::string segment_file_name(Offset base, std::string_view suffix) { return fmt
 std::optional<SegmentFileName> parse_segment_file_name(std::string_view name) {
   if (name.size() <= kOffsetDigits) return std::nullopt;
   const std::string_view digits = name.substr(0, kOffsetDigits);
-  const auto base = digits[0] == '-' ? std::nullopt : parse_number<int64_t>(digits);
+  const auto base = digits[0] == '-' ? std::nullopt : parse_integer<int64_t>(digits);
   if (!base) return std::nullopt;
   SegmentFileName parsed{Offset(*base), name.substr(kOffsetDigits), {}};
   for (const std::string_view mark : {kDeletedSuffix, kCleanedSuffix, kSwapSuffix}) {

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/storage/text_fields.h"
 
 namespace weir::storage {
@@ -10,7 +11,7 @@ runtime::Task<Result<TierFile::Offsets>> TierFile::load(const LogFiles& files) {
   constexpr uint64_t kBytesMax = 1 << 10;
   WEIR_CO_TRY(const Bytes content, co_await runtime::read_file(files.disk(), files.path_of(kTierFile), kBytesMax));
   std::vector<int64_t> numbers;
-  for (const std::string_view line : split_lines(as_text(content))) numbers.push_back(parse_number<int64_t>(line).value_or(-1));
+  for (const std::string_view line : split_lines(as_text(content))) numbers.push_back(parse_integer<int64_t>(line).value_or(-1));
   if (numbers.size() != 3 || numbers[0] != 0 || numbers[1] < 0 || numbers[2] < 0)
     co_return fail(ErrorCode::kMalformedFile, files.path_of(kTierFile) + ": expected version 0 and two offsets");
   exists_ = true;

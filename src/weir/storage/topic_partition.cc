@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/base/topic_name.h"
-#include "weir/storage/text_fields.h"
 
 namespace weir::storage {
 namespace {
@@ -32,7 +32,7 @@ std::optional<TopicPartition> parse_topic_partition(std::string_view name) {
   const size_t dash = name.rfind('-');
   if (dash == std::string_view::npos) return std::nullopt;
   const std::string_view topic = name.substr(0, dash);
-  const auto partition = parse_number<int32_t>(name.substr(dash + 1));
+  const auto partition = parse_integer<int32_t>(name.substr(dash + 1));
   if (!partition || *partition < 0 || !is_topic_name(topic)) return std::nullopt;
   if (name.substr(dash + 1) != fmt::format("{}", *partition)) return std::nullopt;   // "-03" is nobody's name
   return TopicPartition{std::string(topic), PartitionIndex(*partition)};

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/storage/log_directory.h"
 #include "weir/storage/text_fields.h"
 
@@ -16,11 +17,11 @@ constexpr uint64_t kTxnIndexListBytesMax = 64 << 20;  // three million segments
 
 std::optional<std::vector<Offset>> parse_txn_index_list(std::string_view text) {
   const std::vector<std::string_view> lines = split_lines(text);
-  if (lines.size() < 2 || !text.ends_with('\n') || lines[0] != "0" || parse_number<size_t>(lines[1]) != lines.size() - 2)
+  if (lines.size() < 2 || !text.ends_with('\n') || lines[0] != "0" || parse_integer<size_t>(lines[1]) != lines.size() - 2)
     return std::nullopt;
   std::vector<Offset> bases;
   for (const std::string_view line : std::span(lines).subspan(2)) {
-    const std::optional<int64_t> base = parse_number<int64_t>(line);
+    const std::optional<int64_t> base = parse_integer<int64_t>(line);
     if (!base || (!bases.empty() && Offset(*base) <= bases.back())) return std::nullopt;
     bases.emplace_back(*base);
   }

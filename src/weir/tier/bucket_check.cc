@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 
 #include "weir/base/field_text.h"
+#include "weir/base/text.h"
 #include "weir/metadata/recoveries.h"
-#include "weir/storage/text_fields.h"
 #include "weir/tier/cluster/generation.h"
 
 namespace weir::tier {
@@ -105,7 +105,7 @@ Task<Result<bool>> BucketCheck::watch_markers() {
   std::string own_version;
   bool is_free = true;
   for (const std::string& name : names) {
-    const std::optional<int32_t> id = storage::parse_number<int32_t>(name);
+    const std::optional<int32_t> id = parse_integer<int32_t>(name);
     if (!id) continue;
     const MonoTime requested_at = bucket_.env.executor.now();
     WEIR_CO_TRY(const s3::VersionedObject stored, co_await bucket_.store->get_versioned(directory_ + name));

@@ -6,8 +6,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/reader.h"
+#include "weir/base/text.h"
 #include "weir/base/writer.h"
-#include "weir/storage/text_fields.h"
 #include "weir/tier/envelope.h"
 
 namespace weir::tier {
@@ -26,9 +26,9 @@ std::optional<RemoteSegment> RemoteSegment::parse_name(std::string_view name) {
   const size_t first = name.find('-');
   const size_t last = name.rfind('-');
   if (first == last) return std::nullopt;
-  const auto base = storage::parse_number<int64_t>(name.substr(0, first));
-  const auto term = storage::parse_number<int64_t>(name.substr(first + 1, last - first - 1));
-  const auto random = storage::parse_number<uint64_t>(name.substr(last + 1));
+  const auto base = parse_integer<int64_t>(name.substr(0, first));
+  const auto term = parse_integer<int64_t>(name.substr(first + 1, last - first - 1));
+  const auto random = parse_integer<uint64_t>(name.substr(last + 1));
   if (!base || !term || !random) return std::nullopt;
   return RemoteSegment{.base = Offset(*base), .end = kNoOffset, .term = *term, .random = *random};
 }

@@ -1,11 +1,11 @@
 #include "weir/metadata/controller/config_resources.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "weir/base/name_pattern.h"
+#include "weir/base/text.h"
 #include "weir/metadata/client_metrics.h"
 #include "weir/metadata/controller/topic_names.h"
 #include "weir/metadata/dead_letter_config.h"
@@ -51,13 +51,10 @@ Result<void> check_topic_resource(const ControllerContext& context, const std::s
 
 Result<void> check_broker_resource(const ControllerContext& context, const std::string& name) {
   if (name.empty()) return {};  // the default of all brokers
-  int32_t id = -1;
-  const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id);
-  if (error != std::errc() || end != name.data() + name.size() || id < 0) {
-    return invalid_request(fmt::format("invalid broker ID \"{}\"", name));
-  }
-  if (context.image.broker(BrokerId(id)) == nullptr && !context.image.controllers.contains(BrokerId(id))) {
-    return invalid_request(fmt::format("node {} is not registered", id));
+  const std::optional<int32_t> id = parse_integer<int32_t>(name, {.min = 0});
+  if (!id) return invalid_request(fmt::format("invalid broker ID \"{}\"", name));
+  if (context.image.broker(BrokerId(*id)) == nullptr && !context.image.controllers.contains(BrokerId(*id))) {
+    return invalid_request(fmt::format("node {} is not registered", *id));
   }
   return {};
 }

@@ -32,7 +32,6 @@ class KeyTable {
   KeyHash hash(ByteView key) const;
 
   size_t size() const { return size_; }
-  size_t keys_max() const { return keys_max_; }
 
  private:
   struct Slot {

@@ -14,7 +14,6 @@
 #include "weir/metadata/reserved_keys.h"
 #include "weir/protocol/weir/balance_state.h"
 #include "weir/protocol/weir/tier_state.h"
-#include "weir/storage/text_fields.h"
 #include "weir/tier/cluster/generation.h"
 #include "weir/tier/envelope.h"
 
@@ -134,7 +133,7 @@ std::map<Uuid, TimestampMs> recorded_deletions(const metadata::MetadataImage& im
   for (const auto& [key, value] : image.config({metadata::ConfigResourceType::kBroker, ""})) {
     if (!key.starts_with(kDeletedTopicPrefix)) continue;
     if (const std::optional<Uuid> id = Uuid::parse(key.substr(kDeletedTopicPrefix.size())))
-      deleted[*id] = storage::parse_number<TimestampMs>(value).value_or(0);
+      deleted[*id] = parse_integer<TimestampMs>(value).value_or(0);
   }
   return deleted;
 }

@@ -4,7 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/is_among.h"
-#include "weir/storage/text_fields.h"
+#include "weir/base/text.h"
 #include "weir/tier/manifest.h"
 
 namespace weir::tier {
@@ -59,7 +59,7 @@ Task<Result<std::set<PartitionIndex>>> ClusterStore::partitions(Uuid topic) {
   WEIR_CO_TRY(const std::vector<std::string> names, co_await store_.list(fmt::format("{}/{}/", cluster_id_, topic.text()), ""));
   std::set<PartitionIndex> indexes;
   for (const std::string& name : names) {
-    if (const auto index = storage::parse_number<int32_t>(name); index && *index >= 0) indexes.emplace(*index);
+    if (const auto index = parse_integer<int32_t>(name); index && *index >= 0) indexes.emplace(*index);
   }
   co_return indexes;
 }
