@@ -334,7 +334,6 @@ class Backup {
     WEIR_CO_CHECK(co_await out->file->write_at(out->partition->bytes, {&part, 1}));
     out->partition->crc = crc32c(part, out->partition->crc);
     out->partition->bytes += part.size();
-    bytes_ += part.size();
     out->waiting.clear();
     co_return Result<void>();
   }
@@ -381,7 +380,6 @@ class Backup {
   bool made_directory_ = false;
   uint64_t offsets_total_ = 0;
   uint64_t offsets_done_ = 0;
-  uint64_t bytes_ = 0;
 };
 
 Task<int> run_verify(runtime::Environment& env, std::string dir, bool json) {

@@ -48,10 +48,6 @@ Result<void> require_operation(int32_t allowed, AclOperation operation, std::str
                                                         operation.name, type, name));
 }
 
-Error response_error(ErrorCode code, const std::optional<std::string>& message) {
-  return Error(code, message && !message->empty() ? *message : std::string(name_of(code)));
-}
-
 bool is_rejected_option(const Result<void>& result) { return !result && result.error().code() == ErrorCode::kInvalidConfig; }
 
 class TargetCheck {
@@ -215,7 +211,7 @@ class TargetCheck {
         }
         co_return defaults;
       }
-      const Error error = response_error(result.error_code, result.error_message);
+      const Error error = client::response_error(result.error_code, result.error_message);
       if (client::reaction_to(error.code()) == client::Reaction::kFail) co_return fail(error);
       WEIR_CO_CHECK(co_await context_.cluster.back_off(attempt, error, patience));
     }
@@ -440,7 +436,7 @@ Task<Result<void>> replace_overrides(ClientContext* context, std::string topic, 
   if (response.responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the request");
   const auto& result = response.responses.front();
   if (result.error_code != ErrorCode::kNone)
-    co_return fail(response_error(result.error_code, result.error_message).about(ErrorResource::kTopic, topic));
+    co_return fail(client::response_error(result.error_code, result.error_message).about(ErrorResource::kTopic, topic));
   co_return Result<void>();
 }
 

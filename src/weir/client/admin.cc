@@ -62,6 +62,10 @@ class LookupLane {
 
 }  // namespace
 
+Error response_error(ErrorCode code, const std::optional<std::string>& message) {
+  return {code, message && !message->empty() ? *message : std::string(name_of(code))};
+}
+
 Task<Result<CreatedTopic>> Admin::create_topic(NewTopic topic, bool validate_only, Patience patience) {
   protocol::CreateTopicsRequest request;
   request.timeout_ms = kChangeTimeoutMs;
@@ -153,8 +157,7 @@ Task<Result<std::vector<ConfigEntry>>> Admin::describe_configs(Resource resource
   if (found.error_code != ErrorCode::kNone) co_return said(found.error_code, found.error_message, resource.name, resource.type);
   std::vector<ConfigEntry> entries;
   for (auto& one : found.configs) {
-    entries.push_back({std::move(one.name), std::move(one.value), one.read_only, one.is_sensitive, static_cast<ConfigSource>(one.config_source),
-                       std::move(one.documentation)});
+    entries.push_back({std::move(one.name), std::move(one.value), one.read_only, one.is_sensitive, static_cast<ConfigSource>(one.config_source)});
   }
   std::ranges::sort(entries, {}, &ConfigEntry::name);
   co_return entries;

@@ -17,6 +17,9 @@
 
 namespace weir::client {
 
+// The error in a broker's response. Without a message, it has the name of the code.
+Error response_error(ErrorCode code, const std::optional<std::string>& message);
+
 struct NewTopic {
   std::string name;
   int32_t partitions = -1;           // -1: the broker's num.partitions
@@ -45,7 +48,6 @@ struct ConfigEntry {
   bool is_read_only = false;
   bool is_sensitive = false;
   ConfigSource source = ConfigSource::kUnknown;
-  std::optional<std::string> documentation;
 };
 
 struct ConfigChange {

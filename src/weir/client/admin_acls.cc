@@ -3,16 +3,13 @@
 #include <algorithm>
 
 #include "weir/auth/roles.h"
+#include "weir/client/admin.h"
 #include "weir/protocol/create_acls.h"
 #include "weir/protocol/delete_acls.h"
 #include "weir/protocol/describe_acls.h"
 
 namespace weir::client {
 namespace {
-
-Error access_error(ErrorCode code, const std::optional<std::string>& message) {
-  return {code, message && !message->empty() ? *message : std::string(name_of(code))};
-}
 
 // Depending on the response, the resource and the ACL entry are separate structures or the same one.
 template <typename Resource, typename Acl>
@@ -38,7 +35,7 @@ Task<Result<std::vector<AclBinding>>> describe_acls(Cluster& cluster, AclFilter 
   request.operation = filter.operation;
   request.permission_type = filter.permission;
   WEIR_CO_TRY(const protocol::DescribeAclsResponse response, co_await cluster.call_any(std::move(request), patience));
-  if (response.error_code != ErrorCode::kNone) co_return fail(access_error(response.error_code, response.error_message));
+  if (response.error_code != ErrorCode::kNone) co_return fail(response_error(response.error_code, response.error_message));
   std::vector<AclBinding> rules;
   for (const auto& resource : response.resources) {
     for (const auto& acl : resource.acls) {
@@ -62,7 +59,7 @@ Task<Result<void>> create_acls(Cluster& cluster, std::vector<AclBinding> rules, 
   }
   WEIR_CO_TRY(const protocol::CreateAclsResponse response, co_await cluster.call_any(std::move(request), patience));
   for (const auto& result : response.results) {
-    if (result.error_code != ErrorCode::kNone) co_return fail(access_error(result.error_code, result.error_message));
+    if (result.error_code != ErrorCode::kNone) co_return fail(response_error(result.error_code, result.error_message));
   }
   co_return Result<void>();
 }
@@ -93,9 +90,9 @@ Task<Result<std::vector<AclBinding>>> delete_acls(Cluster& cluster, std::vector<
   WEIR_CO_TRY(const protocol::DeleteAclsResponse response, co_await cluster.call_any(std::move(request), patience));
   std::vector<AclBinding> gone;
   for (const auto& result : response.filter_results) {
-    if (result.error_code != ErrorCode::kNone) co_return fail(access_error(result.error_code, result.error_message));
+    if (result.error_code != ErrorCode::kNone) co_return fail(response_error(result.error_code, result.error_message));
     for (const auto& acl : result.matching_acls) {
-      if (acl.error_code != ErrorCode::kNone) co_return fail(access_error(acl.error_code, acl.error_message));
+      if (acl.error_code != ErrorCode::kNone) co_return fail(response_error(acl.error_code, acl.error_message));
       gone.push_back(rule_of(acl, acl));
     }
   }

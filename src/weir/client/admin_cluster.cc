@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/client/admin.h"
 #include "weir/client/admin_features.h"
 #include "weir/protocol/alter_partition_reassignments.h"
 #include "weir/protocol/api_versions.h"
@@ -26,10 +27,6 @@ constexpr int8_t kPreferred = 0;
 constexpr int8_t kUncleanElection = 1;
 constexpr int64_t kCaughtUpWithinMs = 3'000;  // voters fetch at least every 500 ms
 
-std::unexpected<Error> broker_error(ErrorCode code, const std::optional<std::string>& message) {
-  return message && !message->empty() ? fail(code, *message) : fail(code, std::string(name_of(code)));
-}
-
 template <typename Response>
 std::optional<std::string> message_of(const Response& response) {
   if constexpr (requires { response.error_message; }) return response.error_message;
@@ -38,12 +35,13 @@ std::optional<std::string> message_of(const Response& response) {
 
 template <typename Response>
 std::optional<Error> controller_error(const Response& response) {
-  if (response.error_code != ErrorCode::kNone) return broker_error(response.error_code, message_of(response)).error();
+  if (response.error_code != ErrorCode::kNone) return fail(response_error(response.error_code, message_of(response))).error();
   // During a controller failover, DescribeQuorum reports NOT_LEADER_OR_FOLLOWER for its one partition.
   if constexpr (std::is_same_v<Response, protocol::DescribeQuorumResponse>) {
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::kNone) return broker_error(partition.error_code, partition.error_message).error();
+        if (partition.error_code != ErrorCode::kNone)
+          return fail(response_error(partition.error_code, partition.error_message)).error();
       }
     }
   }
@@ -93,7 +91,7 @@ Task<Result<std::vector<RegisteredBroker>>> ClusterAdmin::brokers(Patience patie
   protocol::DescribeClusterRequest request;
   request.include_fenced_brokers = version >= kFirstWithFenced;
   WEIR_CO_TRY(const auto response, co_await connection->call(request, cluster_.one_attempt(patience)));
-  if (response.error_code != ErrorCode::kNone) co_return broker_error(response.error_code, response.error_message);
+  if (response.error_code != ErrorCode::kNone) co_return fail(response_error(response.error_code, response.error_message));
   std::vector<RegisteredBroker> found;
   for (const auto& broker : response.brokers) {
     found.push_back({broker.broker_id, {broker.host, static_cast<uint16_t>(broker.port)}, broker.rack, broker.is_fenced});
@@ -143,7 +141,7 @@ Task<Result<void>> ClusterAdmin::reassign_batch(std::vector<Placement> assignmen
   for (const auto& topic : response.responses) {
     for (const auto& partition : topic.partitions) {
       if (partition.error_code == ErrorCode::kNone) continue;
-      const Error why = broker_error(partition.error_code, partition.error_message).error();
+      const Error why = fail(response_error(partition.error_code, partition.error_message)).error();
       co_return fail(why.code(), fmt::format("cannot reassign {}-{}: {}", topic.name, partition.partition_index, why.message()));
     }
   }
@@ -202,7 +200,7 @@ Task<Result<void>> ClusterAdmin::elect_unclean_leaders(std::vector<Placement> pa
         const ErrorCode code = partition.error_code;
         if (code == ErrorCode::kNone || code == ErrorCode::kElectionNotNeeded || code == ErrorCode::kEligibleLeadersNotAvailable)
           continue;
-        const Error why = broker_error(code, partition.error_message).error();
+        const Error why = fail(response_error(code, partition.error_message)).error();
         co_return fail(code,
                        fmt::format("cannot elect a leader for {}-{}: {}", topic.topic, partition.partition_id, why.message()));
       }
@@ -246,7 +244,7 @@ Task<Result<void>> upgrade_features(Cluster& cluster, FeatureLevels levels, bool
   for (const auto& [name, level] : levels) request.feature_updates.push_back({.feature = name, .max_version_level = level});
   WEIR_CO_TRY(const auto response, co_await call_controller(cluster, std::move(request), patience));
   for (const auto& result : response.results) {
-    if (result.error_code != ErrorCode::kNone) co_return broker_error(result.error_code, result.error_message);
+    if (result.error_code != ErrorCode::kNone) co_return fail(response_error(result.error_code, result.error_message));
   }
   co_return Result<void>();
 }

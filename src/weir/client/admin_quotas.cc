@@ -2,22 +2,16 @@
 
 #include <algorithm>
 
+#include "weir/client/admin.h"
 #include "weir/protocol/alter_client_quotas.h"
 #include "weir/protocol/describe_client_quotas.h"
 
 namespace weir::client {
-namespace {
-
-Error quota_error(ErrorCode code, const std::optional<std::string>& message) {
-  return {code, message && !message->empty() ? *message : std::string(name_of(code))};
-}
-
-}  // namespace
 
 Task<Result<std::vector<QuotaEntry>>> describe_quotas(Cluster& cluster, Patience patience) {
   WEIR_CO_TRY(const protocol::DescribeClientQuotasResponse response,
               co_await cluster.call_any(protocol::DescribeClientQuotasRequest(), patience));
-  if (response.error_code != ErrorCode::kNone) co_return fail(quota_error(response.error_code, response.error_message));
+  if (response.error_code != ErrorCode::kNone) co_return fail(response_error(response.error_code, response.error_message));
   std::vector<QuotaEntry> entries;
   if (!response.entries) co_return entries;
   for (const auto& description : *response.entries) {
@@ -39,7 +33,7 @@ Task<Result<void>> alter_quotas(Cluster& cluster, QuotaEntity entity,
   for (auto& [key, value] : quotas) entry.ops.push_back({std::move(key), value.value_or(0), !value.has_value()});
   WEIR_CO_TRY(const protocol::AlterClientQuotasResponse response, co_await cluster.call_any(std::move(request), patience));
   for (const auto& changed : response.entries) {
-    if (changed.error_code != ErrorCode::kNone) co_return fail(quota_error(changed.error_code, changed.error_message));
+    if (changed.error_code != ErrorCode::kNone) co_return fail(response_error(changed.error_code, changed.error_message));
   }
   co_return Result<void>();
 }

@@ -4,6 +4,7 @@
 
 #include "weir/auth/principal.h"
 #include "weir/auth/scram.h"
+#include "weir/client/admin.h"
 #include "weir/client/admin_acls.h"
 #include "weir/protocol/alter_user_scram_credentials.h"
 #include "weir/protocol/describe_user_scram_credentials.h"
@@ -20,17 +21,13 @@ struct ScramKind {
 };
 constexpr ScramKind kScramKinds[] = {{1, auth::Hash::kSha256}, {2, auth::Hash::kSha512}};
 
-Error user_error(ErrorCode code, const std::optional<std::string>& message) {
-  return {code, message && !message->empty() ? *message : std::string(name_of(code))};
-}
-
 // Returns the number of delegation tokens that the last user in the request has left.
 Task<Result<std::optional<int32_t>>> alter_users(Cluster& cluster, AlterUserScramCredentialsRequest request, Patience patience) {
   std::optional<int32_t> tokens_left;
   WEIR_CO_TRY(const protocol::AlterUserScramCredentialsResponse response,
               co_await cluster.call_any(std::move(request), patience));
   for (const auto& result : response.results) {
-    if (result.error_code != ErrorCode::kNone) co_return fail(user_error(result.error_code, result.error_message));
+    if (result.error_code != ErrorCode::kNone) co_return fail(response_error(result.error_code, result.error_message));
     if (result.weir_tokens_left >= 0) tokens_left = result.weir_tokens_left;
   }
   co_return tokens_left;
@@ -55,7 +52,7 @@ Task<Result<void>> remove_from_roles(Cluster& cluster, std::string principal, Pa
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience) {
   WEIR_CO_TRY(const protocol::DescribeUserScramCredentialsResponse response,
               co_await cluster.call_any(protocol::DescribeUserScramCredentialsRequest(), patience));
-  if (response.error_code != ErrorCode::kNone) co_return fail(user_error(response.error_code, response.error_message));
+  if (response.error_code != ErrorCode::kNone) co_return fail(response_error(response.error_code, response.error_message));
   std::vector<User> users;
   for (const auto& result : response.results) {
     User& user = users.emplace_back(User{.name = result.user, .mechanisms = {}});

@@ -1,9 +1,10 @@
 #include "weir/client/bootstrap.h"
 
-#include <algorithm>
 #include <optional>
 
 #include <fmt/format.h>
+
+#include "weir/base/split.h"
 
 namespace weir::client {
 
@@ -25,13 +26,9 @@ Result<runtime::Endpoint> parse_broker(std::string_view text) {
 
 Result<std::vector<runtime::Endpoint>> parse_bootstrap(std::string_view text) {
   std::vector<runtime::Endpoint> endpoints;
-  while (!text.empty()) {
-    const size_t comma = std::min(text.find(','), text.size());
-    if (comma > 0) {
-      WEIR_TRY(runtime::Endpoint endpoint, parse_broker(text.substr(0, comma)));
-      endpoints.push_back(std::move(endpoint));
-    }
-    text.remove_prefix(std::min(comma + 1, text.size()));
+  for (const std::string_view broker : nonempty_parts(text, ",")) {
+    WEIR_TRY(runtime::Endpoint endpoint, parse_broker(broker));
+    endpoints.push_back(std::move(endpoint));
   }
   if (endpoints.empty()) return fail(ErrorCode::kInvalidArgument, "the broker list is empty; expected host:port[,host:port...]");
   return endpoints;

@@ -19,22 +19,6 @@ PartitionSet difference(const PartitionSet& from, const PartitionSet& without) {
 
 }  // namespace
 
-std::string_view name_of(Duty duty) {
-  switch (duty) {
-    case Duty::kRest: return "rest";
-    case Duty::kFindCoordinator: return "find the coordinator";
-    case Duty::kJoin: return "join";
-    case Duty::kSync: return "sync";
-    case Duty::kLookUp: return "look up positions";
-    case Duty::kLeave: return "leave";
-    case Duty::kRevoke: return "revoke";
-    case Duty::kLose: return "lose";
-    case Duty::kTakeUp: return "take up";
-    case Duty::kEnded: return "ended";
-  }
-  return "?";
-}
-
 Duty Member::duty() const {
   const auto ask = [&](Duty wanted) { return coordinator_known_ ? wanted : Duty::kFindCoordinator; };
   if (lost_ && !owned_.empty()) return Duty::kLose;

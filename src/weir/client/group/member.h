@@ -54,7 +54,6 @@ enum class Duty : uint8_t {
   kTakeUp,  // arriving()
   kEnded,
 };
-std::string_view name_of(Duty duty);
 
 class Member {
  public:

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/client/admin.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/node/join/join_wait_log.h"
 #include "weir/protocol/api_versions.h"
@@ -35,10 +36,6 @@ constexpr int16_t kFirstWithFenced = 2;
 constexpr int16_t kFirstWithSoftwareName = 3;
 constexpr int8_t kBrokerResource = 4;
 constexpr std::string_view kOwnOption = "weir.state.dir";  // Apache Kafka has no such option
-
-std::unexpected<Error> discovery_error(ErrorCode code, const std::optional<std::string>& message) {
-  return message && !message->empty() ? fail(code, *message) : fail(code, std::string(name_of(code)));
-}
 
 // One discovery attempt, with its own connections.
 class ClusterDiscovery {
@@ -77,7 +74,7 @@ class ClusterDiscovery {
     } else if (brokers.error_code == ErrorCode::kMismatchedEndpointType) {
       WEIR_CO_TRY(there, co_await leading_controller(there, cluster));
     } else {
-      co_return discovery_error(brokers.error_code, brokers.error_message);
+      co_return fail(client::response_error(brokers.error_code, brokers.error_message));
     }
     WEIR_CO_CHECK(co_await add_quorum(there, cluster));
     WEIR_CO_CHECK(co_await add_features(there, cluster));
@@ -96,7 +93,8 @@ class ClusterDiscovery {
   // Only the leader can describe the quorum. Every controller knows the leader's address.
   Task<Result<ConnectionPtr>> leading_controller(ConnectionPtr there, DiscoveredCluster& cluster) {
     WEIR_CO_TRY(const DescribeClusterResponse controllers, co_await describe_cluster(there, kControllers));
-    if (controllers.error_code != ErrorCode::kNone) co_return discovery_error(controllers.error_code, controllers.error_message);
+    if (controllers.error_code != ErrorCode::kNone)
+      co_return fail(client::response_error(controllers.error_code, controllers.error_message));
     cluster.cluster_id = controllers.cluster_id;
     const auto leader = std::ranges::find(controllers.brokers, controllers.controller_id,
                                           &DescribeClusterResponse::DescribeClusterBroker::broker_id);
@@ -109,11 +107,12 @@ class ClusterDiscovery {
     DescribeQuorumRequest request;
     request.topics.push_back({.topic_name = std::string(kMetadataTopic), .partitions = {{PartitionIndex(0)}}});
     WEIR_CO_TRY(const DescribeQuorumResponse response, co_await there->call(std::move(request), patience_));
-    if (response.error_code != ErrorCode::kNone) co_return discovery_error(response.error_code, response.error_message);
+    if (response.error_code != ErrorCode::kNone)
+      co_return fail(client::response_error(response.error_code, response.error_message));
     if (response.topics.size() != 1 || response.topics[0].partitions.size() != 1)
       co_return fail(ErrorCode::kMalformedFrame, "malformed DescribeQuorum response");
     const auto& quorum = response.topics[0].partitions[0];
-    if (quorum.error_code != ErrorCode::kNone) co_return discovery_error(quorum.error_code, quorum.error_message);
+    if (quorum.error_code != ErrorCode::kNone) co_return fail(client::response_error(quorum.error_code, quorum.error_message));
     if (quorum.leader_id == kNoBroker) co_return fail(ErrorCode::kNotController, "the controller quorum has no leader yet");
     leader_id_ = quorum.leader_id;
     for (const auto& voter : quorum.current_voters) cluster.voters.insert(voter.replica_id);
@@ -141,7 +140,7 @@ class ClusterDiscovery {
       request.client_software_version = "1";
     }
     WEIR_CO_TRY(const auto response, co_await there->call(std::move(request), patience_));
-    if (response.error_code != ErrorCode::kNone) co_return discovery_error(response.error_code, {});
+    if (response.error_code != ErrorCode::kNone) co_return fail(client::response_error(response.error_code, {}));
     for (const auto& feature : response.finalized_features) cluster.features[feature.name] = feature.max_version_level;
     co_return Result<void>();
   }
