@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "cluster_node.h"
+#include "weir/codec/json_members.h"
 #include "weir/http/fetch.h"
 #include "weir/registry/records.h"
 #include "weir/registry/registry.h"
@@ -54,7 +55,7 @@ Task<void> RegistryLoad::register_versions(RegistryLoad* self, Environment env, 
 Task<void> RegistryLoad::check_schema(Environment env, int32_t id) {
   const Schema& schema = schemas_.at(id);
   const codec::JsonValue found = co_await call(env, fmt::format("/subjects/{}/versions/{}", schema.subject, schema.version), "");
-  if (registry::int_member(found, "id") == id && registry::text_member(found, "schema") == schema.text) co_return;
+  if (registry::int_member(found, "id") == id && codec::string_member(found, "schema") == schema.text) co_return;
   violate("lost-schema", fmt::format("{} version {} was acknowledged with ID {}, but the registry returns {}", schema.subject,
                                      schema.version, id, codec::json_text_of(found)));
 }

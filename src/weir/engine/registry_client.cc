@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/percent.h"
 #include "weir/engine/context.h"
 #include "weir/registry/records.h"
@@ -33,7 +34,7 @@ std::string registry_name(const streams::RegistryLocation& registry) {
 Error registry_error(int status, const Result<codec::JsonValue>& body) {
   constexpr int32_t kSubjectNotFound = 40401, kSchemaNotFound = 40403;
   const int32_t code = body ? registry::int_member(*body, "error_code").value_or(0) : 0;
-  const std::string message(code != 0 ? registry::text_member(*body, "message") : "");
+  const std::string message(code != 0 ? codec::string_member(*body, "message") : "");
   if (code >= kSubjectNotFound && code <= kSchemaNotFound) return {ErrorCode::kNotFound, message};
   if (code != 0 && (status == 409 || status == 422)) return {ErrorCode::kInvalidArgument, message};
   return {status == 403 ? ErrorCode::kPermissionDenied : ErrorCode::kUnavailable,

@@ -55,7 +55,6 @@ class SourceFactory {
   Task<Result<std::unique_ptr<Source>>> open(MirrorDefinition definition, std::vector<runtime::Endpoint> brokers = {});
   // The options for definition.registry, without their prefix. Errors: as above.
   Task<Result<SourceConfig>> registry_options(MirrorDefinition definition);
-  connect::Context& context() { return context_; }
 
  private:
   connect::Context& context_;

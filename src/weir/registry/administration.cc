@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/json_members.h"
 #include "weir/registry/operations.h"
 
 namespace weir::registry {
@@ -90,7 +91,7 @@ ApiResult<Reply> get_config(const Subjects& subjects, const Call& call) {
 }
 
 ApiResult<Reply> put_config(const Subjects& subjects, const Call& call) {
-  const SubjectConfig given{ascii_upper(text_member(call.body, "compatibility")), bool_member(call.body, "normalize")};
+  const SubjectConfig given{ascii_upper(string_member(call.body, "compatibility")), bool_member(call.body, "normalize")};
   const codec::JsonValue* const normalize = call.body.field("normalize");
   if (normalize != nullptr && !normalize->is_null() && !given.normalize)
     return reject(ApiCode::kUnprocessable, "\"normalize\" must be true or false");
@@ -129,7 +130,7 @@ ApiResult<Reply> get_mode(const Subjects& subjects, const Call& call) {
 }
 
 ApiResult<Reply> put_mode(const Subjects& subjects, const Call& call) {
-  const std::string mode = ascii_upper(text_member(call.body, "mode"));
+  const std::string mode = ascii_upper(string_member(call.body, "mode"));
   if (!is_one_of(mode, {"READWRITE", "READONLY", "READONLY_OVERRIDE", "IMPORT"}))
     return reject(ApiCode::kInvalidMode, "\"mode\" must be READWRITE, READONLY, READONLY_OVERRIDE or IMPORT");
   if (mode == "IMPORT" && subjects.mode(call.subject) != mode && !call.flag("force") &&

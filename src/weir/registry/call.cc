@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
 #include "weir/http/text.h"
@@ -57,17 +58,6 @@ constexpr ApiRoute kApiRoutes[] = {
 
 using PathSegments = std::vector<std::string_view>;
 
-// Omits empty segments: clients differ in how they join their base URL and a path.
-PathSegments segments_of(std::string_view path) {
-  PathSegments segments;
-  while (!path.empty()) {
-    const size_t end = std::min(path.find('/'), path.size());
-    if (end > 0) segments.push_back(path.substr(0, end));
-    path.remove_prefix(std::min(end + 1, path.size()));
-  }
-  return segments;
-}
-
 // Removes the name of the default context, and rejects the others.
 ApiResult<void> remove_context(std::string& subject) {
   if (subject.starts_with(":.:")) subject.erase(0, 3);
@@ -101,11 +91,12 @@ ApiResult<void> bind_segment(std::string_view placeholder, std::string_view segm
 }
 
 ApiResult<void> parse_path(std::string_view method, std::string_view path, Call& call) {
-  const PathSegments segments = segments_of(path);
+  // Omits empty segments: clients differ in how they join their base URL and a path.
+  const PathSegments segments = nonempty_parts(path, "/");
   const auto matches = [](std::string_view part, std::string_view segment) { return part.starts_with('{') || part == segment; };
   bool has_other_method = false;
   for (const ApiRoute& route : kApiRoutes) {
-    const PathSegments pattern = segments_of(route.pattern);
+    const PathSegments pattern = nonempty_parts(route.pattern, "/");
     if (!std::ranges::equal(pattern, segments, matches)) continue;
     has_other_method = true;
     if (route.method != (method == "HEAD" ? "GET" : method)) continue;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/codec/json_members.h"
+
 namespace weir::registry {
 namespace {
 
@@ -80,7 +82,7 @@ void write_config(codec::JsonWriter& json, const SubjectConfig& config, std::str
 
 Result<SchemaSource> read_source(const codec::JsonValue& object) {
   SchemaSource source;
-  source.text = text_member(object, "schema");
+  source.text = string_member(object, "schema");
   if (source.text.empty()) return fail(ErrorCode::kInvalidArgument, "\"schema\" must be a non-empty string");
   if (const codec::JsonValue* const name = object.field("schemaType"); name != nullptr && !is_unset(*name)) {
     const std::optional<schema::SchemaType> type = schema::type_named(name->text);
@@ -90,7 +92,7 @@ Result<SchemaSource> read_source(const codec::JsonValue& object) {
   if (const codec::JsonValue* const list = object.field("references"); list != nullptr && !list->is_null()) {
     if (list->kind != JsonKind::kArray) return fail(ErrorCode::kInvalidArgument, "\"references\" must be an array");
     for (const codec::JsonValue& item : list->items) {
-      SchemaReference one{std::string(text_member(item, "name")), std::string(text_member(item, "subject")),
+      SchemaReference one{std::string(string_member(item, "name")), std::string(string_member(item, "subject")),
                           int_member(item, "version").value_or(0)};
       if (one.name.empty() || one.subject.empty() || one.version == 0)
         return fail(ErrorCode::kInvalidArgument, "each reference must have a name, a subject and a version");
@@ -100,11 +102,6 @@ Result<SchemaSource> read_source(const codec::JsonValue& object) {
   source.metadata = raw_member(object, "metadata");
   source.rule_set = raw_member(object, "ruleSet");
   return source;
-}
-
-std::string_view text_member(const codec::JsonValue& object, std::string_view name) {
-  const codec::JsonValue* const member = object.field(name);
-  return member != nullptr && member->kind == JsonKind::kText ? std::string_view(member->text) : std::string_view();
 }
 
 std::optional<int32_t> int_member(const codec::JsonValue& object, std::string_view name) {

@@ -72,7 +72,6 @@ void write_config(codec::JsonWriter& json, const SubjectConfig& config, std::str
 Result<SchemaSource> read_source(const codec::JsonValue& object);
 
 // The member `name` if it has that type; otherwise empty.
-std::string_view text_member(const codec::JsonValue& object, std::string_view name);
 std::optional<int32_t> int_member(const codec::JsonValue& object, std::string_view name);
 std::optional<bool> bool_member(const codec::JsonValue& object, std::string_view name);
 // True for null, false, "", [] and objects that have only such members.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/json_members.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
 
@@ -12,8 +13,8 @@ namespace weir::registry {
 Result<void> Subjects::apply(const SchemasRecord& record) {
   WEIR_TRY(const codec::JsonValue key, codec::parse_json(record.key));
   WEIR_TRY(const codec::JsonValue value, codec::parse_json(record.value ? std::string_view(*record.value) : "null"));
-  const std::string_view type = text_member(key, "keytype");
-  const std::string subject(text_member(key, "subject"));
+  const std::string_view type = string_member(key, "keytype");
+  const std::string subject(string_member(key, "subject"));
   // Each context has its own IDs, which would collide with those of the default context.
   if (subject.starts_with(":.")) return fail(ErrorCode::kInvalidArgument, "contexts are not supported");
   std::string own_key = record.key;
@@ -35,11 +36,11 @@ Result<void> Subjects::apply(const SchemasRecord& record) {
   } else if (type == "CONFIG") {
     configs_.erase(subject);
     if (record.value)
-      configs_[subject] = {std::string(text_member(value, "compatibilityLevel")), bool_member(value, "normalize")};
+      configs_[subject] = {std::string(string_member(value, "compatibilityLevel")), bool_member(value, "normalize")};
     own_key = config_key(subject);
   } else if (type == "MODE") {
     modes_.erase(subject);
-    if (record.value) modes_[subject] = text_member(value, "mode");
+    if (record.value) modes_[subject] = string_member(value, "mode");
     own_key = mode_key(subject);
   } else if (type == "DELETE_SUBJECT") {
     const int32_t last = int_member(value, "version").value_or(0);

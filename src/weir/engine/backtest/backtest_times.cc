@@ -6,6 +6,7 @@
 
 #include "weir/alert/tick_rows.h"
 #include "weir/columnar/time/session_zone.h"
+#include "weir/sql/planner/columns.h"
 #include "weir/streams/source/source_columns.h"
 
 namespace weir::engine {
@@ -13,16 +14,10 @@ namespace {
 
 using TimeCandidates = std::vector<columnar::ExpressionPtr>;
 
-std::vector<size_t> candidate_columns(const columnar::Expression& expression) {
-  std::vector<size_t> columns;
-  expression.collect_columns(columns);
-  return columns;
-}
-
 bool is_candidate_time(const columnar::Expression& expression) {
   using enum columnar::TypeKind;
   const columnar::TypeKind kind = expression.type().kind;
-  return (kind == kTimestamptz || kind == kTimestamp || kind == kDate) && !candidate_columns(expression).empty();
+  return (kind == kTimestamptz || kind == kTimestamp || kind == kDate) && !sql::columns_read(expression).empty();
 }
 
 // date_trunc casts a date to timestamptz, although the query names no zone for it.
@@ -123,7 +118,7 @@ BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const stre
   const columnar::TimeZoneScope scope(context);
   for (const columnar::ExpressionPtr& candidate : candidates) {
     if (!is_candidate_time(*candidate) && candidate->type().kind != columnar::TypeKind::kText) continue;
-    const std::vector<size_t> inputs = candidate_columns(*candidate);
+    const std::vector<size_t> inputs = sql::columns_read(*candidate);
     const size_t first = inputs.front();
     if (std::ranges::max(inputs) >= source.declared || (is_requested_ && fields[first].name != column)) continue;
     // Such a query may measure how late the records are. A ttl also reads the timestamp, but does not show it.
@@ -139,7 +134,7 @@ BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const stre
 
 bool BacktestTimes::reads_column(size_t column) const {
   return std::ranges::any_of(candidates_,
-                             [&](const Candidate& one) { return std::ranges::count(candidate_columns(*one.time), column) > 0; });
+                             [&](const Candidate& one) { return std::ranges::count(sql::columns_read(*one.time), column) > 0; });
 }
 
 void BacktestTimes::choose(const columnar::Batch& rows) {

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 
 namespace weir::engine {
 namespace {
@@ -11,13 +12,6 @@ namespace {
 // By FrozenVersion::Cause.
 constexpr std::array<std::string_view, 6> kFrozenCauseNames = {"rebuilt",  "dropped",  "from_now_on",
                                                                "narrowed", "reverted", "input"};
-
-// An absent field is empty.
-const codec::JsonValue& optional_field(const codec::JsonValue& object, std::string_view name) {
-  static const codec::JsonValue kAbsent;
-  const codec::JsonValue* const field = object.field(name);
-  return field == nullptr ? kAbsent : *field;
-}
 
 void write_topic_offsets(std::string_view key, const std::vector<TopicOffsets>& topics, codec::JsonWriter& json) {
   if (topics.empty()) return;
@@ -33,9 +27,9 @@ void write_topic_offsets(std::string_view key, const std::vector<TopicOffsets>& 
 std::vector<TopicOffsets> parse_topic_offsets(const codec::JsonValue& list) {
   std::vector<TopicOffsets> topics;
   for (const codec::JsonValue& item : list.items) {
-    topics.push_back({optional_field(item, "topic").text, Uuid::parse(optional_field(item, "id").text).value_or(Uuid())});
-    topics.back().compacted = optional_field(item, "compacted").whole.value_or(0);
-    for (const codec::JsonValue& offset : optional_field(item, "offsets").items)
+    topics.push_back({member_or_null(item, "topic").text, Uuid::parse(member_or_null(item, "id").text).value_or(Uuid())});
+    topics.back().compacted = member_or_null(item, "compacted").whole.value_or(0);
+    for (const codec::JsonValue& offset : member_or_null(item, "offsets").items)
       topics.back().offsets.push_back(offset.whole.value_or(0));
   }
   return topics;
@@ -74,23 +68,23 @@ void write_version_fields(const ObjectEntry& entry, codec::JsonWriter& json) {
 }
 
 Result<void> parse_version_fields(const codec::JsonValue& object, ObjectEntry& entry) {
-  const codec::JsonValue& history = optional_field(object, "history");
-  entry.history = {.built_us = optional_field(history, "built").whole.value_or(0),
-                   .first = parse_topic_offsets(optional_field(history, "first")),
-                   .lookup_ends = parse_topic_offsets(optional_field(history, "lookup_ends")),
-                   .edited_us = optional_field(history, "edited").whole.value_or(0)};
-  entry.is_continued = optional_field(object, "continued").flag;
+  const codec::JsonValue& history = member_or_null(object, "history");
+  entry.history = {.built_us = member_or_null(history, "built").whole.value_or(0),
+                   .first = parse_topic_offsets(member_or_null(history, "first")),
+                   .lookup_ends = parse_topic_offsets(member_or_null(history, "lookup_ends")),
+                   .edited_us = member_or_null(history, "edited").whole.value_or(0)};
+  entry.is_continued = member_or_null(object, "continued").flag;
   const codec::JsonValue* const frozen = object.field("frozen");
   if (frozen == nullptr) return {};
-  const auto* const cause = std::ranges::find(kFrozenCauseNames, optional_field(*frozen, "cause").text);
-  const auto since_us = optional_field(*frozen, "since").whole;
+  const auto* const cause = std::ranges::find(kFrozenCauseNames, member_or_null(*frozen, "cause").text);
+  const auto since_us = member_or_null(*frozen, "since").whole;
   if (cause == kFrozenCauseNames.end() || !since_us || entry.job == 0 || entry.recipe.statements.empty())
     return fail(ErrorCode::kMalformedFile, "a frozen version lacks its cause, time, job or statements");
   entry.frozen = {.since_us = *since_us,
                   .cause = static_cast<FrozenVersion::Cause>(cause - kFrozenCauseNames.begin()),
-                  .inputs = parse_version_ids(optional_field(*frozen, "inputs")),
-                  .awaited = parse_version_ids(optional_field(*frozen, "awaited"))};
-  for (const codec::JsonValue& name : optional_field(*frozen, "edited").items) entry.frozen->edited.push_back(name.text);
+                  .inputs = parse_version_ids(member_or_null(*frozen, "inputs")),
+                  .awaited = parse_version_ids(member_or_null(*frozen, "awaited"))};
+  for (const codec::JsonValue& name : member_or_null(*frozen, "edited").items) entry.frozen->edited.push_back(name.text);
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/percent.h"
 #include "weir/registry/failover.h"
 #include "weir/registry/registry.h"
@@ -82,7 +83,7 @@ Task<void> SourceRegistry::probe_next_id() {
       co_await get(fmt::format("/schemas/ids/{}/versions", int64_t{subjects_.highest_id()} + 1));
   if (!uses) co_return;  // scans report errors
   for (const codec::JsonValue& use : uses->items) {
-    const std::string subject(registry::text_member(use, "subject"));
+    const std::string subject(codec::string_member(use, "subject"));
     std::erase(pending_, subject);
     if (!subject.empty() && !is_in_other_context(subject)) pending_.push_back(subject);
   }
@@ -129,7 +130,7 @@ Task<Result<void>> SourceRegistry::read_config(std::string subject) {
   const std::string path = subject.empty() ? "/config" : "/config/" + codec::percent_encoded(subject);
   WEIR_CO_TRY(const codec::JsonValue body, co_await get(path));
   if (body.is_null()) co_return Result<void>();
-  const registry::SubjectConfig config{std::string(registry::text_member(body, "compatibilityLevel")),
+  const registry::SubjectConfig config{std::string(codec::string_member(body, "compatibilityLevel")),
                                        registry::bool_member(body, "normalize")};
   co_return subjects_.apply(registry::config_record(subject, config));
 }
