@@ -141,7 +141,6 @@ void Job::State::on_followed_epoch() {
   if (recovered.epoch == 0) return;
   adopt_epoch(recovered);
   dataflows.progress().publish_watermarks();
-  publications.notify_all();
 }
 
 Task<Result<void>> Job::State::take_over(std::string member, client::Patience patience) {
@@ -392,14 +391,6 @@ bool Job::has_abandoned_epoch() const { return state_->dataflows.is_abandoned();
 void Job::release_state() {
   state_->release_state();
   state_->dataflows.set_idle();
-}
-
-Task<Result<void>> Job::wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop) {
-  while (state_->frontier.epoch <= epoch) {
-    const Result<void> woken = co_await state_->publications.wait(state_->env.executor, deadline, stop);
-    if (!woken && state_->frontier.epoch <= epoch) co_return woken;
-  }
-  co_return Result<void>();
 }
 
 InputProgress Job::input_progress(std::string_view dataflow) const {

@@ -69,7 +69,6 @@ struct JobOptions {
   uint64_t memory_max = 0;  // per dataflow; 0 means no limit
   // The fsync interval when no output is pending; also the minimum interval between state writes during catch-up.
   Duration sync_interval = 1s;
-  std::string client_id = "weir-sql";
   MemoryBudget* budget = nullptr;  // shared by all jobs and queries; outlives the job; may be null
   JobInputs* inputs = nullptr;     // the upstream views in other jobs; outlives the job; may be null
   // Lets jobs share the fetching and decoding of a topic. Outlives the job. If null, the job reads alone.
@@ -177,8 +176,6 @@ class Job {
   uint64_t read_ahead_bytes() const;
   // The current size of the fetch buffers and of the epoch log's write buffer.
   uint64_t buffer_bytes() const;
-  // Waits until an epoch after `epoch` is published. Errors: kDeadlineExceeded, kCancelled.
-  Task<Result<void>> wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // Returns the tracker through which downstream jobs wait for durable epochs.
   const std::shared_ptr<DurableEpochTracker>& durable_epoch_tracker() const;
   // For downstream jobs; see InputControl. None of these changes a result.

@@ -294,7 +294,6 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   records += epoch_records;
   input_control.on_published(frontier.epoch, std::exchange(epoch_records, 0) > 0);
   epoch_finished_at = now();
-  publications.notify_all();
   if (options.on_published) options.on_published();
   log_bad_records();
   if (dataflows.has_read_failure()) co_return Result<void>();

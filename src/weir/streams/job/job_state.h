@@ -156,7 +156,6 @@ struct Job::State final : PartStore {
   std::optional<Error> failure;        // the fatal error that ended the job
   std::optional<Error> epoch_failure;  // why the current epoch was abandoned
   std::optional<Error> disk_error;     // a transient error that is being retried
-  runtime::WaitQueue publications;
 
   // Interrupts the wait between two epochs. Each epoch postpones it, which is cheaper than arming it again.
   class IdleTimer final : public runtime::Timer {

@@ -21,8 +21,6 @@ void SlabBuffer::append_with_new_slabs(ByteView bytes) {
   }
 }
 
-void SlabBuffer::clear() { *this = SlabBuffer(); }
-
 size_t SlabBuffer::capacity() const { return slabs_.size() * runtime::kSlabBytes; }
 
 std::vector<MutableBytes> SlabBuffer::parts() const {

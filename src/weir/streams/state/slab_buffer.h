@@ -25,8 +25,6 @@ class SlabBuffer {
     std::byte encoded[kVarlongBytesMax];
     append({encoded, put_unsigned_varint(encoded, value)});
   }
-  // Frees the memory.
-  void clear();
 
   size_t size() const { return capacity() - room_; }
   size_t capacity() const;

@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/accumulator.h"
+#include "weir/streams/stored_count.h"
 
 namespace weir::streams {
 namespace {
@@ -53,12 +54,6 @@ class StoredArguments final : public Accumulator {
   void erase(std::string_view key, char* row) override { add_stored(key, -1, key, row); }
 
  private:
-  static int64_t count_of(const char* row) {
-    int64_t count = 0;
-    std::memcpy(&count, row, sizeof count);
-    return count;
-  }
-
   // Stores a value, and returns the weight that it has for the aggregate. Only DISTINCT identifies the forms of equal values.
   int64_t count(std::string_view group, const columnar::Column& values, uint32_t row, int64_t weight) {
     key_ = group;
@@ -67,7 +62,7 @@ class StoredArguments final : public Accumulator {
     append_cell(is_distinct_ ? cell_ : key_, values, row);
     const Table::RowRef place = values_.edit(key_, sizeof(int64_t) + cell_.size());
     if (place.is_new) cell_.copy(place.row.data() + sizeof(int64_t), cell_.size());
-    const int64_t before = count_of(place.row.data());
+    const int64_t before = read_count(place.row.data());
     const int64_t after = before + weight;
     std::memcpy(place.row.data(), &after, sizeof after);
     if (after == 0) values_.erase(key_);
@@ -92,7 +87,7 @@ class StoredArguments final : public Accumulator {
         const auto is_read = read_cells(is_distinct_ ? row.substr(sizeof(int64_t)) : key.substr(from.size()), values);
         WEIR_ASSERT(is_read.has_value(), values_.name());
         rows.push_back(static_cast<uint32_t>(rows.size()));
-        weights.push_back(sign * count_of(row.data()));
+        weights.push_back(sign * read_count(row.data()));
         return true;
       });
       const std::vector<uint32_t> groups(rows.size());

@@ -20,7 +20,6 @@ using columnar::Aggregate;
 using columnar::AggregateKind;
 using columnar::BatchBuilder;
 using columnar::Column;
-using columnar::Field;
 using columnar::kBatchRowsMax;
 using columnar::RowError;
 using columnar::Schema;

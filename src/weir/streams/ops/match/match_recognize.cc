@@ -86,15 +86,6 @@ struct DueMatchRows {
   std::vector<RowErrors> errors;  // reported only if a match reaches the variable
 };
 
-std::optional<TimestampUs> first_time_in(const Table& table) {
-  std::optional<TimestampUs> time;
-  table.scan({}, [&](std::string_view key, std::string_view) {
-    time = read_sorted_time(key);
-    return false;
-  });
-  return time;
-}
-
 class MatchRecognize final : public Operator {
  public:
   MatchRecognize(const PlanNode& step, const std::string& name, std::optional<Closing> closing)

@@ -12,7 +12,6 @@
 namespace weir::streams {
 
 using columnar::Batch;
-using columnar::Column;
 
 namespace {
 

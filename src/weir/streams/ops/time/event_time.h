@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,6 +32,15 @@ inline void append_sorted_time(std::string& key, TimestampUs time) {
 // Decodes the time at the start of `key`.
 inline TimestampUs read_sorted_time(std::string_view key) {
   return static_cast<TimestampUs>(load_be<uint64_t>(reinterpret_cast<const std::byte*>(key.data())) ^ uint64_t{1} << 63);
+}
+// The time at the start of the first key of a sorted table.
+inline std::optional<TimestampUs> first_time_in(const Table& table) {
+  std::optional<TimestampUs> time;
+  table.scan({}, [&](std::string_view key, std::string_view) {
+    time = read_sorted_time(key);
+    return false;
+  });
+  return time;
 }
 
 // A time that never decreases, also across restarts. It is kNoTime at first.

@@ -112,13 +112,6 @@ void ExpiryQueue::scan_range(size_t range, Visit visit) const {
   });
 }
 
-std::optional<TimestampUs> ExpiryQueue::next_time() const {
-  std::optional<TimestampUs> time;
-  table_.scan({}, [&](std::string_view key, std::string_view) {
-    time = read_sorted_time(key);
-    return false;
-  });
-  return time;
-}
+std::optional<TimestampUs> ExpiryQueue::next_time() const { return first_time_in(table_); }
 
 }  // namespace weir::streams

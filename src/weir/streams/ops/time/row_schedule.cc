@@ -7,17 +7,9 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/time/event_time.h"
+#include "weir/streams/stored_count.h"
 
 namespace weir::streams {
-namespace {
-
-int64_t scheduled_weight(const char* from) {
-  int64_t weight = 0;
-  std::memcpy(&weight, from, sizeof weight);
-  return weight;
-}
-
-}  // namespace
 
 RowSchedule::RowSchedule(columnar::SchemaPtr schema, const std::string& name, bool consolidates) : schema_(std::move(schema)) {
   if (consolidates) {
@@ -37,7 +29,7 @@ void RowSchedule::add(TimestampUs time, const Batch& batch, uint32_t row, int64_
   append_sorted_time(item_, time);
   append_row(item_, batch, row);
   char* const stored = sorted_->edit(item_, sizeof weight).row.data();
-  weight += scheduled_weight(stored);
+  weight += read_count(stored);
   std::memcpy(stored, &weight, sizeof weight);
   if (weight == 0) sorted_->erase(item_);
 }
@@ -51,7 +43,7 @@ bool RowSchedule::emit(TimestampUs until, Output& out) {
   size_t bytes = 0;
   const auto add_row = [&](std::string_view row, const char* weight) {
     if (rows.is_full()) out.batches.push_back(rows.finish());
-    const auto is_read = read_row(row, rows, scheduled_weight(weight));
+    const auto is_read = read_row(row, rows, read_count(weight));
     WEIR_ASSERT(is_read.has_value(), table().name());
     bytes += row.size();
   };
@@ -79,23 +71,15 @@ bool RowSchedule::emit(TimestampUs until, Output& out) {
 void RowSchedule::scan_range(size_t range, Visit visit) const {
   if (queue_) {
     return queue_->scan_range(range, [&](TimestampUs time, std::string_view item) {
-      visit(time, item.substr(sizeof(int64_t)), scheduled_weight(item.data()));
+      visit(time, item.substr(sizeof(int64_t)), read_count(item.data()));
     });
   }
   sorted_->scan_range(range, [&](std::string_view key, std::string_view weight) {
-    visit(read_sorted_time(key), key.substr(kSortedTimeBytes), scheduled_weight(weight.data()));
+    visit(read_sorted_time(key), key.substr(kSortedTimeBytes), read_count(weight.data()));
     return true;
   });
 }
 
-std::optional<TimestampUs> RowSchedule::next_time() const {
-  if (queue_) return queue_->next_time();
-  std::optional<TimestampUs> time;
-  sorted_->scan({}, [&](std::string_view key, std::string_view) {
-    time = read_sorted_time(key);
-    return false;
-  });
-  return time;
-}
+std::optional<TimestampUs> RowSchedule::next_time() const { return queue_ ? queue_->next_time() : first_time_in(*sorted_); }
 
 }  // namespace weir::streams

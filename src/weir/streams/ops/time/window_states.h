@@ -15,6 +15,7 @@
 #include "weir/streams/ops/aggregate/group_changes.h"
 #include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/time_steps.h"
+#include "weir/streams/stored_count.h"
 
 namespace weir::streams {
 
@@ -26,8 +27,8 @@ class WindowStates {
   size_t size() const { return size_; }
   std::vector<Table*> tables() const;
   GroupLayout layout(Table& states) const;
-  static int64_t rows_of(const char* state) { return count_at(state); }
-  static int64_t failures_of(const char* state) { return count_at(state + sizeof(int64_t)); }
+  static int64_t rows_of(const char* state) { return read_count(state); }
+  static int64_t failures_of(const char* state) { return read_count(state + sizeof(int64_t)); }
 
   struct Keys {
     Batch others;        // the keys that are not bounds of the window
@@ -59,11 +60,6 @@ class WindowStates {
     AccumulatorPtr accumulator;
     std::optional<size_t> argument;  // nullopt for a plain count(*), which is the number of rows
   };
-  static int64_t count_at(const char* from) {
-    int64_t count = 0;
-    std::memcpy(&count, from, sizeof count);
-    return count;
-  }
 
   SchemaPtr schema_;
   std::vector<KeyRole> roles_;
