@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/sql_state.h"
+#include "weir/sql/pg_catalog/system_types.h"
 
 namespace weir::pgwire {
 
@@ -94,7 +95,7 @@ void MessageWriter::row_description(const columnar::Schema& schema, std::span<co
     out_.i16(0);
     out_.i32(oid_of(field.type));
     out_.i16(size_of(field.type));
-    out_.i32(modifier_of(field.type));
+    out_.i32(sql::modifier_of(field.type));
     out_.i16(static_cast<int16_t>(format_at(formats, i)));
   }
   end();

@@ -56,9 +56,8 @@ class BoundText {
   // Substitutes `literals` into `original`. Errors: 42P02 (undefined parameter), 54000 (statement too long).
   static Result<BoundText> of(std::string original, const std::vector<std::string>& literals);
 
-  const std::string& original() const { return original_; }
   const std::string& text() const { return replacements_.empty() ? original_ : text_; }
-  // Maps the position of an error in text() to original(). An error inside a literal points at its parameter.
+  // Maps the position of an error in text() to the original text. An error inside a literal points at its parameter.
   Error map_error_position(const Error& error) const;
 
  private:

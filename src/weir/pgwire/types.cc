@@ -306,10 +306,6 @@ columnar::Type type_of(Oid oid) {
 int16_t size_of(const columnar::Type& type) {
   return row_of(type.oid_alias == columnar::OidAlias::kPlainOid ? TypeKind::kInteger : type.kind).size;
 }
-int32_t modifier_of(const columnar::Type& type) {
-  if (type.kind != TypeKind::kNumeric || type.precision == 0) return -1;
-  return ((type.precision << 16) | type.scale) + 4;
-}
 
 void add_value(Writer& out, const columnar::Value& value, Format format) {
   if (value.is_null()) return out.i32(-1);

@@ -25,8 +25,6 @@ Oid oid_of(const columnar::Type& type);
 columnar::Type type_of(Oid oid);
 // The size of a binary value in bytes, or -1 if it varies.
 int16_t size_of(const columnar::Type& type);
-// The type modifier: the packed precision and scale of numeric(p,s), otherwise -1.
-int32_t modifier_of(const columnar::Type& type);
 
 // Writes the length and the bytes, as in DataRow. NULL has length -1.
 void add_value(Writer& out, const columnar::Value& value, Format format);

@@ -7,6 +7,7 @@
 
 #include "weir/base/text.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/planner/columns.h"
 #include "weir/sqltest/rows.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/row_record.h"
@@ -52,7 +53,7 @@ Result<void> bind_fields(Yaml& object, const streams::SourceDefinition& source, 
     const std::optional<size_t> column = given_column(source, prefix + field.key);
     if (!column) {
       std::vector<std::string> known;
-      for (const std::string& name : column_names(*source.schema)) {
+      for (const std::string& name : sql::names_of_fields(*source.schema)) {
         if (name.starts_with(prefix) && name != "_offset" && !name.ends_with(streams::kRowPresenceField))
           known.push_back(name.substr(prefix.size()));
       }

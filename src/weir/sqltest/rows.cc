@@ -11,6 +11,7 @@
 #include "weir/columnar/expression/expression.h"
 #include "weir/columnar/row.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/planner/columns.h"
 
 namespace weir::sqltest {
 namespace {
@@ -245,12 +246,6 @@ std::string time_text(int64_t time_ms) { return columnar::text_of(columnar::Valu
 
 columnar::Value text_value(std::string text) { return {{TypeKind::kText}, std::move(text)}; }
 
-std::vector<std::string> column_names(const columnar::Schema& schema) {
-  std::vector<std::string> names;
-  for (const columnar::Field& field : schema.fields) names.push_back(field.name);
-  return names;
-}
-
 std::string column_list(const columnar::Schema& schema) {
   std::string list;
   for (const columnar::Field& field : schema.fields)
@@ -265,7 +260,7 @@ Result<std::vector<PartialRow>> bind_rows(const Yaml& list, const columnar::Sche
     PartialRow& row = rows.emplace_back();
     for (const Yaml& cell : item.children) {
       const std::optional<size_t> column = schema.find(cell.key);
-      if (!column) return cell.unknown_key("column", column_names(schema));
+      if (!column) return cell.unknown_key("column", sql::names_of_fields(schema));
       // The scale of the column would round a wrong number to the right one.
       WEIR_TRY(row[*column], column_value(cell, {cell.key, columnar::without_modifiers(schema.fields[*column].type)}));
       if (!is_exact(cell, row[*column])) row[*column] = {{TypeKind::kUnknown}, to_json(cell)};

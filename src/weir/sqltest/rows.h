@@ -25,7 +25,6 @@ Result<columnar::Value> column_value(Yaml node, const columnar::Field& column);
 Result<int64_t> time_ms_of(const Yaml& node);
 std::string time_text(int64_t time_ms);
 columnar::Value text_value(std::string text);
-std::vector<std::string> column_names(const columnar::Schema& schema);
 // As in CREATE TABLE, without the parentheses.
 std::string column_list(const columnar::Schema& schema);
 

@@ -207,11 +207,9 @@ Result<Type> json_to_array(std::string_view, Arguments& arguments) {
   return array_of(element);
 }
 
+// Outputs the elements of a JSON array, or the values of an object, as an array.
 template <TypeKind element>
-void elements_of_json(const ArrayRow& row) {
-  const auto json = row.get<std::string_view>(0);
-  if (json.front() != '[')
-    return row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot extract elements from {}", kind_of_json(json)));
+void add_json_values(const ArrayRow& row, std::string_view json) {
   ColumnBuilder elements({element});
   std::string text;
   for (JsonItems items(json); items.next();) {
@@ -227,6 +225,14 @@ void elements_of_json(const ArrayRow& row) {
     elements.add_text(text);
   }
   row.out.add_text(array_from(*elements.finish()));
+}
+
+template <TypeKind element>
+void elements_of_json(const ArrayRow& row) {
+  const auto json = row.get<std::string_view>(0);
+  if (json.front() != '[')
+    return row.fail(SqlState::kInvalidParameterValue, fmt::format("cannot extract elements from {}", kind_of_json(json)));
+  add_json_values<element>(row, json);
 }
 
 void names_of_json(const ArrayRow& row) {
@@ -264,21 +270,7 @@ template <TypeKind element>
 void values_of_json(const ArrayRow& row) {
   const auto json = row.get<std::string_view>(0);
   if (json.front() != '{') return row.fail(SqlState::kInvalidParameterValue, "cannot call jsonb_each on a non-object");
-  ColumnBuilder values({element});
-  std::string text;
-  for (JsonItems items(json); items.next();) {
-    text.clear();
-    if (element == kText && items.value() == "null") {
-      values.add_null();
-      continue;
-    }
-    if (element == kText)
-      append_json_characters(text, items.value());
-    else
-      text = items.value();
-    values.add_text(text);
-  }
-  row.out.add_text(array_from(*values.finish()));
+  add_json_values<element>(row, json);
 }
 
 constexpr ArrayFunction kSeries[] = {

@@ -8,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/date_fields.h"
@@ -21,16 +22,6 @@ namespace {
 constexpr size_t kFreeFormBytesMax = 256;
 
 size_t leading_digit_count(std::string_view text) { return std::min(text.find_first_not_of("0123456789"), text.size()); }
-
-std::vector<std::string_view> fields_between(std::string_view text, std::string_view separators) {
-  std::vector<std::string_view> fields;
-  while (!text.empty()) {
-    const size_t end = std::min(text.find_first_of(separators), text.size());
-    if (end > 0) fields.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return fields;
-}
 
 // The text must be in lowercase, and outlive the reader. The functions that read return false for an unexpected field.
 class FreeFormTime {
@@ -99,7 +90,7 @@ class FreeFormTime {
 
   // One part of the date, or all of it.
   bool read_date_field(std::string_view field) {
-    std::vector<std::string_view> parts = fields_between(field, "-/.");
+    std::vector<std::string_view> parts = nonempty_parts(field, "-/.");
     const size_t digits = leading_digit_count(field);
     if (digits == field.size() && (digits == 6 || digits == 8) && has_no_date_part()) {
       numbers_ = {field.substr(0, digits - 4), field.substr(digits - 4, 2), field.substr(digits - 2)};
@@ -160,7 +151,7 @@ std::optional<WrittenTime> parse_free_form_time(std::string_view text, std::opti
   if (text.size() > kFreeFormBytesMax) return std::nullopt;
   const std::string lower = ascii_lower(text);
   FreeFormTime time(today);
-  for (const std::string_view field : fields_between(lower, " \t\n\r,")) {
+  for (const std::string_view field : nonempty_parts(lower, " \t\n\r,")) {
     if (!time.read(field)) return std::nullopt;
   }
   return time.result();
@@ -169,7 +160,7 @@ std::optional<WrittenTime> parse_free_form_time(std::string_view text, std::opti
 std::optional<Interval> parse_free_form_interval(std::string_view text) {
   if (text.size() > kFreeFormBytesMax) return std::nullopt;
   std::string joined;
-  for (const std::string_view field : fields_between(text, kAsciiWhitespace)) {
+  for (const std::string_view field : nonempty_parts(text, kAsciiWhitespace)) {
     joined += field;
     if (field != "+" && field != "-") joined += ' ';
   }

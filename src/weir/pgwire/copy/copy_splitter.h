@@ -29,8 +29,6 @@ class CopySplitter {
   // Removes the first row from `input`. Returns false, and removes nothing, if there is no complete row. `is_last` means that
   // nothing follows `input`.
   Result<bool> next(std::string_view& input, bool is_last, const CopyOptions& options, CopyRow& row);
-  // The line of the next row.
-  uint64_t line() const { return line_; }
 
  private:
   uint64_t line_ = 1;

@@ -1,8 +1,7 @@
 #include "weir/sql/names/search_path.h"
 
-#include <algorithm>
-
 #include "weir/base/is_among.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/sql/schema_names.h"
 
@@ -18,9 +17,7 @@ NameRules name_rules_of(const SessionContext* session, std::string_view user) {
   const auto setting = session->settings.find("search_path");
   if (rules.load || setting == session->settings.end()) return rules;
   for (std::string_view rest = setting->second; !rest.empty();) {
-    const size_t end = std::min(rest.find(','), rest.size());
-    std::string_view schema = trim(rest.substr(0, end), " \t\"");
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+    std::string_view schema = trim(take_part(rest, ','), " \t\"");
     if (schema == "$user") schema = user;
     if (!schema.empty() && !is_system_schema(schema) && !schema.starts_with("pg_")) rules.path.emplace_back(schema);
   }

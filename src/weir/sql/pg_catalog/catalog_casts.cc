@@ -13,7 +13,6 @@
 namespace weir::sql {
 namespace {
 
-using columnar::ExpressionPtr;
 using columnar::OidAlias;
 using columnar::Type;
 using columnar::TypeKind;

@@ -20,6 +20,7 @@ constexpr SystemSchema kSchemas[] = {
     {11, kCatalogSchema}, {2200, kPublicSchema}, {13207, kInformationSchema}, {16300, kSystemViewSchema}, {16383, "topics"},
 };
 
+// The owner of all objects, followed by the predefined roles of PostgreSQL that clients look up.
 constexpr SystemRole kRoles[] = {
     {kOwnerOid, kOwner},
     {3373, "pg_monitor"},
@@ -69,8 +70,6 @@ SystemFunction user_function_row(const ObjectPtr& object, const Catalog& catalog
 }
 
 }  // namespace
-
-std::span<const SystemRole> system_roles() { return kRoles; }
 
 const SystemSchema* system_schema(std::string_view name) {
   const auto found = std::ranges::find(kSchemas, name, &SystemSchema::name);

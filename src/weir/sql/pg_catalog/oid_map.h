@@ -28,8 +28,6 @@ struct SystemRole {
   int64_t oid;
   std::string_view name;
 };
-// The owner of all objects, followed by the predefined roles of PostgreSQL that clients look up.
-std::span<const SystemRole> system_roles();
 
 struct SystemSchema {
   int64_t oid;

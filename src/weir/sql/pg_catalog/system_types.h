@@ -40,6 +40,7 @@ const SystemType* find_type_by_sql_name(std::string_view name);  // as written i
 
 // The OID and the type modifier of the PostgreSQL type that corresponds to `type`.
 int64_t oid_of(const columnar::Type& type);
+// The type modifier: the packed precision and scale of numeric(p,s), otherwise -1.
 int32_t modifier_of(const columnar::Type& type);
 // The Weir type that represents values of `type`.
 columnar::Type type_of(const SystemType& type);

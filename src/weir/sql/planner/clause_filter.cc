@@ -23,14 +23,6 @@ bool reads_subquery(const ExpressionPtr& expression) {
   return std::ranges::find(columns, columnar::kDeferredColumn) != columns.end();
 }
 
-void collect_conjuncts(const Expr& expr, std::vector<const Expr*>& conjuncts) {
-  if (expr.kind != Expr::Kind::kAnd) {
-    conjuncts.push_back(&expr);
-    return;
-  }
-  for (const ExprPtr& operand : expr.operands) collect_conjuncts(*operand, conjuncts);
-}
-
 // Removes the conditions that can be evaluated before the subqueries from `conditions`, and returns them.
 std::vector<ExpressionPtr> take_plain_conditions(std::vector<ExpressionPtr>& conditions) {
   std::vector<ExpressionPtr> plain;

@@ -24,7 +24,6 @@ namespace weir::sql {
 namespace {
 
 using columnar::TypeKind;
-using columnar::Value;
 
 // Types a numeric literal as PostgreSQL does: integer if it fits, then bigint, then numeric. Longer numbers become float8.
 Result<ExpressionPtr> number(const std::string& written) {

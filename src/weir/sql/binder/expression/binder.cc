@@ -18,14 +18,6 @@ namespace {
 // The optimizer combines conditions, so leave some room below columnar::kExpressionDepthMax.
 constexpr uint32_t kBoundDepthMax = columnar::kExpressionDepthMax - 10;
 
-void split(const Expr& expr, std::vector<const Expr*>& into) {
-  if (expr.kind != Expr::Kind::kAnd) {
-    into.push_back(&expr);
-    return;
-  }
-  for (const ExprPtr& operand : expr.operands) split(*operand, into);
-}
-
 }  // namespace
 
 Result<size_t> Binder::column(const Expr& name) const {
@@ -107,9 +99,17 @@ Result<ExpressionPtr> Binder::column_value(const Expr& expr) {
   return columnar::make_cast(std::move(result), {columnar::TypeKind::kText});
 }
 
+void collect_conjuncts(const Expr& expr, std::vector<const Expr*>& conjuncts) {
+  if (expr.kind != Expr::Kind::kAnd) {
+    conjuncts.push_back(&expr);
+    return;
+  }
+  for (const ExprPtr& operand : expr.operands) collect_conjuncts(*operand, conjuncts);
+}
+
 Result<std::vector<ExpressionPtr>> Binder::conditions(const Expr& expr) {
   std::vector<const Expr*> parts;
-  split(expr, parts);
+  collect_conjuncts(expr, parts);
   if (parts.size() > kConditionsMax)
     return text_.error_at(expr.at, SqlState::kStatementTooComplex,
                           fmt::format("a clause can have at most {} conditions", kConditionsMax));

@@ -104,8 +104,6 @@ class Binder {
   // Binds a set-returning function as the array of its rows. A non-empty `function` replaces the name in `expr`.
   Result<ExpressionPtr> set_function_array(const Expr& expr, std::string_view function = {});
 
-  // The keys and aggregates that follow the columns of the scope, or null.
-  const Grouping* grouping() const { return grouping_; }
   // The order in which window functions receive their rows; empty if there is none.
   std::vector<columnar::SortKey> window_input_order() const;
   const SourceText& text() const { return text_; }
@@ -197,5 +195,8 @@ bool is_cast_function(std::string_view function);
 // Whether `function` is a set-returning function whose rows have a key and a value.
 bool returns_pairs(std::string_view function);
 inline constexpr std::string_view kRegexpMatches = "regexp_matches";  // returns arrays, which the plan carries as text
+
+// Appends the operands of nested ANDs, or `expr` itself.
+void collect_conjuncts(const Expr& expr, std::vector<const Expr*>& conjuncts);
 
 }  // namespace weir::sql

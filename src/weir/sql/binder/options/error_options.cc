@@ -10,6 +10,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
 #include "weir/sql/binder/options/format_options.h"
@@ -71,11 +72,9 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
   if (action == "skip") return {};
   auto policy = std::make_shared<streams::ErrorPolicy>();
   for (std::string_view rest = skipped == nullptr ? std::string_view() : skipped->value.text; !rest.empty();) {
-    const size_t comma = std::min(rest.find(','), rest.size());
-    const std::optional<streams::RecordPosition> position = parse_record_position(trim(rest.substr(0, comma), " \t\r\n"));
+    const std::optional<streams::RecordPosition> position = parse_record_position(trim(take_part(rest, ','), " \t\r\n"));
     if (!position) return invalid(*skipped, "expected a list of PARTITION:OFFSET, such as '0:17,2:5'");
     policy->skipped.push_back(*position);
-    rest.remove_prefix(std::min(comma + 1, rest.size()));
   }
   if (action == "dead_letter") {
     policy->action = streams::ErrorPolicy::Action::kDeadLetter;

@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/volatile.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/sql/binder/expression/assignment.h"
 #include "weir/sql/binder/statement/bind_conflict.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -20,10 +21,6 @@ namespace {
 
 using columnar::TypeKind;
 
-bool is_datetime(TypeKind kind) {
-  return kind == TypeKind::kDate || kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz;
-}
-
 constexpr size_t kInsertedBytesMax = size_t{256} << 20;
 
 bool can_assign(TypeKind from, TypeKind to) {
@@ -31,7 +28,7 @@ bool can_assign(TypeKind from, TypeKind to) {
     return true;
   if (from == TypeKind::kTime && to == TypeKind::kInterval) return true;
   return from == to || from == TypeKind::kUnknown || to == TypeKind::kText ||
-         (columnar::is_number(from) && columnar::is_number(to)) || (is_datetime(from) && is_datetime(to));
+         (columnar::is_number(from) && columnar::is_number(to)) || (columnar::has_date(from) && columnar::has_date(to));
 }
 
 Result<ObjectPtr> table_of(const StatementContext& context, const Identifier& name) {
