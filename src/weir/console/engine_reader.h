@@ -24,9 +24,6 @@ class EngineReader {
  public:
   virtual ~EngineReader() = default;
 
-  // False while the engine is starting or is not running.
-  virtual bool is_ready() const = 0;
-
   virtual Task<Result<std::vector<engine::ObjectStatus>>> objects() = 0;
   virtual Task<Result<engine::JobSummaries>> jobs() = 0;
   // Runs all queries in one step of the engine, so views of one unit are consistent. Each query has its own result.

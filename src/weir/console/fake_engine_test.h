@@ -32,7 +32,6 @@ class FakeEngine final : public EngineAccess {
     waiting_.notify_all();
   }
 
-  bool is_ready() const override { return true; }
   std::unique_ptr<RegisteredStatement> register_statement(std::string_view, const runtime::Endpoint&,
                                                           const runtime::StopToken&) override {
     return std::make_unique<RegisteredStatement>();

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/console/login/single_sign_on.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
@@ -34,11 +35,9 @@ constexpr std::string_view kPolicy =
 // Whether an If-None-Match list contains `etag`, using weak comparison.
 bool names_etag(std::string_view names, std::string_view etag) {
   while (!names.empty()) {
-    const size_t comma = std::min(names.find(','), names.size());
-    std::string_view name = http::trimmed(names.substr(0, comma));
+    std::string_view name = http::trimmed(take_part(names, ','));
     if (name.starts_with("W/")) name.remove_prefix(2);
     if (name == etag || name == "*") return true;
-    names.remove_prefix(std::min(comma + 1, names.size()));
   }
   return false;
 }

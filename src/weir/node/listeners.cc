@@ -9,6 +9,7 @@
 #include "weir/base/loopback.h"
 #include "weir/auth/bearer.h"
 #include "weir/auth/exchange.h"
+#include "weir/base/text.h"
 #include "weir/node/auth/logins.h"
 #include "weir/node/auth/node_identity.h"
 #include "weir/node/pod_names.h"
@@ -43,12 +44,6 @@ TlsOptions tls_options_of(const Settings& settings, std::string_view listener) {
   return options;
 }
 
-std::string upper(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  return out;
-}
-
 bool is_every_address(std::string_view host) { return host.empty() || host == "0.0.0.0" || host == "::"; }
 
 class Chooser {
@@ -58,7 +53,7 @@ class Chooser {
 
   std::expected<ChosenListeners, Problems> run() {
     controller_names_ = list_of(settings_, "controller.listener.names");
-    for (std::string& name : controller_names_) name = upper(name);
+    for (std::string& name : controller_names_) name = ascii_upper(name);
     std::vector<NamedEndpoint> listeners = endpoints("listeners");
     const std::vector<NamedEndpoint> advertised = endpoints("advertised.listeners");
     if (!settings_.contains("listeners")) {
@@ -97,7 +92,7 @@ class Chooser {
     if (!settings_.contains(option)) return found;
     for (const std::string& text : list_of(settings_, option)) {
       const size_t mark = text.find("://");
-      const std::string name = upper(std::string_view(text).substr(0, mark));
+      const std::string name = ascii_upper(std::string_view(text).substr(0, mark));
       const auto endpoint =
           mark == std::string::npos ? std::nullopt : runtime::Endpoint::parse(std::string_view(text).substr(mark + 3));
       if (!endpoint || name.empty()) {
@@ -195,8 +190,8 @@ class Chooser {
     if (settings_.contains("listener.security.protocol.map")) {
       for (const std::string& pair : list_of(settings_, "listener.security.protocol.map")) {
         const size_t colon = pair.find(':');
-        if (colon != std::string::npos && upper(std::string_view(pair).substr(0, colon)) == name)
-          return upper(std::string_view(pair).substr(colon + 1));
+        if (colon != std::string::npos && ascii_upper(std::string_view(pair).substr(0, colon)) == name)
+          return ascii_upper(std::string_view(pair).substr(colon + 1));
       }
       return std::nullopt;
     }
@@ -377,7 +372,7 @@ class Chooser {
   }
 
   std::string name_among_brokers() {
-    if (settings_.contains("inter.broker.listener.name")) return upper(text_of(settings_, "inter.broker.listener.name"));
+    if (settings_.contains("inter.broker.listener.name")) return ascii_upper(text_of(settings_, "inter.broker.listener.name"));
     const auto is_there = [&](const std::string& name) {
       return std::ranges::find(chosen_.listeners, name, &server::ListenerOptions::name) != chosen_.listeners.end();
     };

@@ -1,12 +1,12 @@
 #include "weir/node/settings.h"
 
 #include <algorithm>
-#include <cctype>
 #include <charconv>
 #include <cmath>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/base/text_file.h"
 #include "weir/metadata/config_table.h"
 #include "weir/metadata/dynamic_options.h"
@@ -22,12 +22,6 @@ std::string_view stripped(std::string_view text) {
   while (!text.empty() && static_cast<unsigned char>(text.front()) <= ' ') text.remove_prefix(1);
   while (!text.empty() && static_cast<unsigned char>(text.back()) <= ' ') text.remove_suffix(1);
   return text;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return out;
 }
 
 constexpr std::string_view kKafkaPrefix = "KAFKA_";
@@ -150,7 +144,7 @@ std::string scaled(std::string_view text, std::span<const Unit> units, double op
   double amount = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
   if (error != std::errc()) return {};
-  const std::string unit = lower(stripped(std::string_view(end, text.data() + text.size())));
+  const std::string unit = ascii_lower(stripped(std::string_view(end, text.data() + text.size())));
   for (const Unit& known : units) {
     const double value = amount * known.factor / option_factor;
     if (known.name == unit && value == std::floor(value) && std::abs(value) < 9e15)
@@ -203,7 +197,7 @@ GatheredSettings gather_settings(const ConfigInput& input) {
 
 std::string option_of_variable(std::string_view variable) {
   constexpr std::string_view kPrefix = "WEIR_";
-  std::string name = lower(variable.starts_with(kPrefix) ? variable.substr(kPrefix.size()) : variable);
+  std::string name = ascii_lower(variable.starts_with(kPrefix) ? variable.substr(kPrefix.size()) : variable);
   std::ranges::replace(name, '_', '.');
   const std::string own = "weir." + name;
   const bool is_own =
@@ -212,7 +206,7 @@ std::string option_of_variable(std::string_view variable) {
 }
 
 std::string suggested_value(std::string_view name, std::string_view text) {
-  const std::string word = lower(stripped(text));
+  const std::string word = ascii_lower(stripped(text));
   const ConfigOption* option = metadata::find_option(ConfigScope::kBroker, name);
   if (option != nullptr && option->type == metadata::ConfigType::kBoolean) {
     if (word == "yes" || word == "on" || word == "1") return "true";
@@ -266,7 +260,7 @@ std::string_view option_behind(std::string_view name) {
 }
 
 std::vector<std::string> names_for(const Settings& settings, std::string_view listener, std::string_view option) {
-  const std::string prefix = fmt::format("{}{}.", kListenerPrefix, lower(listener));
+  const std::string prefix = fmt::format("{}{}.", kListenerPrefix, ascii_lower(listener));
   std::vector<std::string> names;
   for (const auto& [name, setting] : settings) {
     if (name.starts_with(prefix) && name.ends_with(option)) names.push_back(name);
@@ -276,8 +270,8 @@ std::vector<std::string> names_for(const Settings& settings, std::string_view li
 }
 
 std::string name_for(const Settings& settings, std::string_view listener, std::string_view mechanism, std::string_view option) {
-  const std::string prefix = fmt::format("{}{}.", kListenerPrefix, lower(listener));
-  for (std::string name : {fmt::format("{}{}.{}", prefix, lower(mechanism), option), prefix + std::string(option), std::string(option)}) {
+  const std::string prefix = fmt::format("{}{}.", kListenerPrefix, ascii_lower(listener));
+  for (std::string name : {fmt::format("{}{}.{}", prefix, ascii_lower(mechanism), option), prefix + std::string(option), std::string(option)}) {
     if (settings.contains(name)) return name;
   }
   return {};

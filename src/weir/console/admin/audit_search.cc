@@ -5,6 +5,7 @@
 #include "weir/base/internal_topics.h"
 #include "weir/base/text.h"
 #include "weir/client/admin.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/admin/management_call.h"
 #include "weir/console/topic/record_scan.h"
@@ -23,24 +24,19 @@ constexpr std::pair<std::string_view, std::string_view> kAuditEntryFields[] = {
     {"time", "at"},     {"node", "node"},   {"principal", "who"},   {"address", "from"}, {"action", "did"},
     {"resource", "to"}, {"details", "how"}, {"outcome", "outcome"}, {"count", "times"}};
 
-std::string stored_audit_text(const codec::JsonValue& record, std::string_view name) {
-  const codec::JsonValue* const field = record.field(name);
-  return field == nullptr ? "" : field->text;
-}
-
 struct AuditEntryFilter {
   std::string user;
   std::string search;  // in lowercase
   bool is_failed_only = false;
 
   bool matches(const codec::JsonValue& record) const {
-    const std::string principal = stored_audit_text(record, "who");
+    const std::string principal = member_or_null(record, "who").text;
     if (!user.empty() && principal != user && principal != "User:" + user) return false;
-    const std::string outcome = stored_audit_text(record, "outcome");
+    const std::string outcome = member_or_null(record, "outcome").text;
     if (is_failed_only && (outcome == "done" || outcome == "asked")) return false;
     if (search.empty()) return true;
     std::string text;
-    for (const std::string_view name : {"who", "from", "did", "to", "how"}) text += stored_audit_text(record, name) + ' ';
+    for (const std::string_view name : {"who", "from", "did", "to", "how"}) text += member_or_null(record, name).text + ' ';
     return ascii_lower(text + outcome).contains(search);
   }
 };

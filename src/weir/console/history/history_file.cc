@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/console/history/history_values.h"
 
@@ -15,14 +16,8 @@ namespace {
 
 std::string history_line(const std::string& text) { return fmt::format("{},{}\n", crc32c(as_bytes(text)), text); }
 
-std::string_view take_history_field(std::string_view& text, char separator = ',') {
-  const std::string_view field = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(field.size() + 1, text.size()));
-  return field;
-}
-
 int64_t take_history_number(std::string_view& line, int64_t otherwise) {
-  const std::string_view field = take_history_field(line);
+  const std::string_view field = take_part(line, ',');
   std::from_chars(field.data(), field.data() + field.size(), otherwise);
   return otherwise;
 }
@@ -30,10 +25,10 @@ int64_t take_history_number(std::string_view& line, int64_t otherwise) {
 // Returns the fields of the next line of this type.
 std::optional<std::string_view> take_history_line(std::string_view& file, std::string_view type) {
   while (!file.empty()) {
-    std::string_view line = take_history_field(file, '\n');
+    std::string_view line = take_part(file, '\n');
     const int64_t checksum = take_history_number(line, -1);
     if (checksum != crc32c(as_bytes(line))) break;
-    if (take_history_field(line) == type) return line;
+    if (take_part(line, ',') == type) return line;
   }
   return std::nullopt;
 }
@@ -66,8 +61,8 @@ std::vector<HistorySeries> history_series(std::string_view file) {
   std::vector<HistorySeries> found;
   while (std::optional<std::string_view> line = take_history_line(file, "series")) {
     const int64_t measure = take_history_number(*line, -1);
-    const std::string_view topic = take_history_field(*line);
-    const std::optional<Bytes> group = base64_decode(take_history_field(*line));
+    const std::string_view topic = take_part(*line, ',');
+    const std::optional<Bytes> group = base64_decode(take_part(*line, ','));
     if (measure < 0 || measure >= HistorySeries::kMeasures || !group) break;
     found.push_back({static_cast<HistorySeries::Measure>(measure), std::string(topic), std::string(as_text(*group))});
   }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/console/dashboard_routes.h"
 #include "weir/console/view_routes.h"
 #include "weir/http/text.h"
@@ -42,9 +43,7 @@ Result<PanelSpec> parse_panel(std::string_view text) {
   spec.query.limit = kPanelRowsDefault;
   std::string_view rest = spec.text;
   for (bool is_first = true; is_first || !rest.empty(); is_first = false) {
-    const size_t end = std::min(rest.find(';'), rest.size());
-    const std::string_view part = rest.substr(0, end);
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+    const std::string_view part = take_part(rest, ';');
     if (is_first) {
       if (part.empty()) return invalid_panel(text);
       spec.query.view = part == "~flow" ? "~throughput" : part;  // "~flow" is the former name

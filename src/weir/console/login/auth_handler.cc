@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/token_login.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
@@ -48,11 +49,9 @@ std::string_view cookie_of(const http::Request& request) {
   const std::string* const sent = request.field("Cookie");
   std::string_view rest = sent == nullptr ? std::string_view() : *sent;
   while (!rest.empty()) {
-    const size_t end = std::min(rest.find(';'), rest.size());
-    const std::string_view one = http::trimmed(rest.substr(0, end));
+    const std::string_view one = http::trimmed(take_part(rest, ';'));
     const size_t equals = std::min(one.find('='), one.size());
     if (one.substr(0, equals) == cookie_name(request)) return one.substr(std::min(equals + 1, one.size()));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
   }
   return {};
 }

@@ -30,7 +30,6 @@ class CallerEngine final : public console::EngineAccess {
   explicit CallerEngine(EngineHost& host, Logger change_log = {})
       : host_(host), caller_(engine::internal_caller()), change_log_(change_log) {}
 
-  bool is_ready() const override { return host_.is_ready(); }
   std::unique_ptr<console::RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
                                                                    const runtime::StopToken& gone) override;
   Task<Result<std::vector<engine::StatementResult>>> execute(std::string sql, engine::ExecuteOptions options) override;

@@ -38,7 +38,6 @@ class EngineHost {
   // Makes all state durable. Safe to call even if start() was never called. No other call may be in progress.
   Task<void> stop();
 
-  bool is_ready() const { return engine_ != nullptr; }
   // wait_for_engine() waits for the engine to start; current_engine() does not. Errors: the reason that the engine is
   // unavailable; kCancelled.
   Task<Result<engine::Engine*>> wait_for_engine(runtime::StopToken stop = {});

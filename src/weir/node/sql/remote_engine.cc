@@ -21,8 +21,6 @@ Task<Result<typename Call::Response>> RemoteEngine::call(Call call, runtime::Sto
 
 std::shared_ptr<const void> RemoteEngine::watcher_token() const { return supervisor_.watcher_token(); }
 
-bool RemoteEngine::is_ready() const { return supervisor_.current() != nullptr && supervisor_.current()->is_ready(); }
-
 Task<Result<std::vector<engine::ObjectStatus>>> RemoteEngine::objects() {
   if (supervisor_.is_unused()) co_return std::vector<engine::ObjectStatus>();
   co_return co_await call(ListObjects{caller_});

@@ -21,7 +21,6 @@ class RemoteEngine final : public console::EngineReader {
   // `supervisor` must outlive this object.
   RemoteEngine(SqlSupervisor& supervisor, auth::Caller caller) : supervisor_(supervisor), caller_(std::move(caller)) {}
 
-  bool is_ready() const override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<Result<engine::JobSummaries>> jobs() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
