@@ -47,7 +47,6 @@ class LegacyView {
   bool crc_matches() const;
 
   Offset last_offset() const { return offset(); }
-  Offset next_offset() const { return offset().next(); }
 
   std::optional<ByteView> key() const { return key_; }
   std::optional<ByteView> value() const { return value_; }

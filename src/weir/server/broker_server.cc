@@ -44,11 +44,6 @@ Task<Result<void>> BrokerServer::listen() {
   co_return Result<void>();
 }
 
-const runtime::Endpoint& BrokerServer::local(size_t index) const {
-  WEIR_ASSERT(index < listeners_.size(), index, listeners_.size());
-  return listeners_[index]->local();
-}
-
 void BrokerServer::accept(bool on_controllers) {
   if (acceptors_.empty()) acceptors_.spawn(&BrokerServer::look_around, this);
   for (size_t i = 0; i < listeners_.size(); ++i) {

@@ -28,8 +28,6 @@ class BrokerServer final : public metadata::MetadataSubscriber {
 
   // Opens every listener's port. Errors: those of Network::listen.
   Task<Result<void>> listen();
-  // Where listener `index` really listens (port 0 asks for any).
-  const runtime::Endpoint& local(size_t index) const;
   // Accepts on the controllers' listeners, or on those of clients, until stopped.
   void accept(bool on_controllers);
   // Connections end whose users are gone, or have another password.

@@ -18,15 +18,6 @@ bool is_transient(ErrorCode code) {
          code == ErrorCode::kCoordinatorNotAvailable || code == ErrorCode::kUnavailable || code == ErrorCode::kConnectionClosed;
 }
 
-template <typename Rows>
-std::vector<StateBatch> state_batches_of(const Rows& rows) {
-  std::vector<StateBatch> batches;
-  for (const auto& row : rows) {
-    batches.push_back({row.first_offset, row.last_offset, static_cast<RecordState>(row.delivery_state), row.delivery_count});
-  }
-  return batches;
-}
-
 template <typename Response>
 Result<void> status_of(const Result<Response>& response) {
   if (!response) return fail(response.error());

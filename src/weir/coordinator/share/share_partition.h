@@ -62,6 +62,16 @@ struct StateBatch {
   friend bool operator==(const StateBatch&, const StateBatch&) = default;
 };
 
+template <typename Rows>
+std::vector<StateBatch> state_batches_of(const Rows& rows) {
+  std::vector<StateBatch> batches;
+  batches.reserve(rows.size());
+  for (const auto& row : rows) {
+    batches.push_back({row.first_offset, row.last_offset, static_cast<RecordState>(row.delivery_state), row.delivery_count});
+  }
+  return batches;
+}
+
 // One state write: the start offset and the changes after it.
 struct StateUpdate {
   Offset start;

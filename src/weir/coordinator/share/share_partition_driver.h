@@ -36,7 +36,6 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
                        LeaderEpoch epoch, PlantedBugs planted);
   ~SharePartitionDriver() override = default;
 
-  const ShareKey& key() const { return key_; }
   LeaderEpoch epoch() const { return epoch_; }
   bool is_closed() const { return close_reason_ != ErrorCode::kNone; }
   GroupSettings settings() const;

@@ -15,16 +15,6 @@ constexpr int16_t kStateValueVersion = 0;
 constexpr int64_t kObsoleteRecordsMax = 1'000;
 
 template <typename Rows>
-std::vector<StateBatch> batches_of(const Rows& rows) {
-  std::vector<StateBatch> batches;
-  batches.reserve(rows.size());
-  for (const auto& row : rows) {
-    batches.push_back({row.first_offset, row.last_offset, static_cast<RecordState>(row.delivery_state), row.delivery_count});
-  }
-  return batches;
-}
-
-template <typename Rows>
 void put_batches(const std::vector<StateBatch>& batches, Rows& rows) {
   rows.reserve(batches.size());
   for (const StateBatch& batch : batches) {
@@ -225,7 +215,7 @@ Result<void> ShareStatePartition::read(const record::Record& one) {
                        .leader_epoch = value.leader_epoch,
                        .start = value.start_offset,
                        .delivery_complete_count = value.delivery_complete_count,
-                       .batches = batches_of(value.state_batches)},
+                       .batches = state_batches_of(value.state_batches)},
              .snapshot_epoch = value.snapshot_epoch,
              .create_time = value.create_timestamp,
              .snapshot = one.offset,
@@ -238,7 +228,7 @@ Result<void> ShareStatePartition::read(const record::Record& one) {
     Entry& entry = found->second;
     entry.state.apply({.start = value.start_offset,
                        .delivery_complete_count = value.delivery_complete_count,
-                       .batches = batches_of(value.state_batches)});
+                       .batches = state_batches_of(value.state_batches)});
     entry.state.leader_epoch = value.leader_epoch;
     entry.last_offset = one.offset;
     ++entry.updates;

@@ -49,7 +49,6 @@ void Coordinator::start() {
 }
 
 void Coordinator::resign() {
-  resigned_ = true;
   stop_.request_stop();
   runtime_.resign();
 }

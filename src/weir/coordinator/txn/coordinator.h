@@ -60,7 +60,6 @@ class Coordinator final : public metadata::MetadataSubscriber {
       static_cast<const TxnPartition&>(txn_partition).for_each(visit);
     });
   }
-  bool is_resigned() const { return resigned_; }
 
  private:
   // The finalized transaction.version, used for aborts that the coordinator initiates.
@@ -78,7 +77,6 @@ class Coordinator final : public metadata::MetadataSubscriber {
   ProducerIds& producer_ids_;
   Options options_;
   metadata::ImageRef image_;  // the latest image passed to on_metadata()
-  bool resigned_ = false;
   runtime::StopSource stop_;
   TimeoutTracker timeouts_;
   runtime::TaskGroup tasks_;

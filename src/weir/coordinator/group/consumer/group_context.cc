@@ -1,5 +1,6 @@
 #include "weir/coordinator/group/consumer/group_context.h"
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/coordinator/group/group_values.h"
 
@@ -17,18 +18,6 @@ bool topics_differ(const metadata::MetadataDelta& delta) {
   });
 }
 
-// Splits a comma-separated list. The results point into `text`.
-std::vector<std::string_view> split_list(std::string_view text) {
-  std::vector<std::string_view> found;
-  for (size_t at = 0; at < text.size();) {
-    const size_t begin = text.find_first_not_of(", ", at);
-    if (begin == std::string_view::npos) break;
-    at = std::min(text.find_first_of(", ", begin), text.size());
-    found.push_back(text.substr(begin, at - begin));
-  }
-  return found;
-}
-
 constexpr GroupOption kHeartbeatInterval{"consumer.heartbeat.interval.ms", "group.consumer.heartbeat.interval.ms",
                                          "group.consumer.min.heartbeat.interval.ms", "group.consumer.max.heartbeat.interval.ms"};
 constexpr GroupOption kSessionTimeout{"consumer.session.timeout.ms", "group.consumer.session.timeout.ms",
@@ -43,14 +32,14 @@ GroupContext::GroupContext(metadata::StaticConfig fixed, BrokerId self, PlantedC
     : fixed_(std::move(fixed)), self_(self), planted_(planted), image_(std::make_shared<const metadata::MetadataImage>()) {
   const metadata::ConfigContext context{*image_, fixed_, self_};
   const std::string names = metadata::effective_broker_value(context, "group.consumer.assignors").value_or("");
-  for (const std::string_view name : split_list(names)) {
+  for (const std::string_view name : nonempty_parts(names, ", ")) {
     if (name == uniform_.name()) assignors_.push_back(&uniform_);
     if (name == range_.name()) assignors_.push_back(&range_);
   }
   if (assignors_.empty()) assignors_ = {&uniform_, &range_};
   const std::string protocols = metadata::effective_broker_value(context, "group.coordinator.rebalance.protocols").value_or("");
-  is_consumer_configured_ = std::ranges::count(split_list(protocols), "consumer") > 0;
-  is_streams_configured_ = std::ranges::count(split_list(protocols), "streams") > 0;
+  is_consumer_configured_ = std::ranges::count(nonempty_parts(protocols, ", "), "consumer") > 0;
+  is_streams_configured_ = std::ranges::count(nonempty_parts(protocols, ", "), "streams") > 0;
   const std::string policy =
       ascii_lower(metadata::effective_broker_value(context, "group.consumer.migration.policy").value_or(""));
   config_.may_upgrade = policy == "bidirectional" || policy == "upgrade";

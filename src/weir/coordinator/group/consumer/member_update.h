@@ -32,7 +32,6 @@ class MemberUpdate {
   void reconcile_member(const Partitions* owned);
 
   const Member& member() const { return after_; }
-  const Member& before() const { return before_; }
   // The reason for the epoch bump; empty if there was none.
   std::string_view cause() const { return cause_; }
   int32_t epoch() const { return epoch_; }  // the group epoch after the update

@@ -44,7 +44,6 @@ class Deadlines {
     const auto found = members_.find(member);
     if (found != members_.end()) members_.erase(found);
   }
-  void clear() { members_.clear(); }
   MonoTime next() const { return next_; }
 
   struct Expiration {

@@ -74,7 +74,6 @@ struct Reader;
 template <typename... Changes>
 struct Reader<std::variant<Changes...>> {
   using Record = std::variant<Changes...>;
-  static bool has_type(int16_t type) { return ((Changes::Key::kType == type) || ...); }
   static Result<std::optional<Record>> read(int16_t type, const Row& row) {
     Result<std::optional<Record>> result = std::nullopt;
     (void)((Changes::Key::kType == type && (result = read_one<Record, Changes>(row), true)) || ...);
@@ -83,11 +82,6 @@ struct Reader<std::variant<Changes...>> {
 };
 
 }  // namespace detail
-
-template <typename Record>
-bool is_type_of(int16_t type) {
-  return detail::Reader<Record>::has_type(type);
-}
 
 // Decodes a row. Returns nullopt for a record of another group type. Errors: kMalformedFrame, kUnsupportedVersion.
 template <typename Record>
