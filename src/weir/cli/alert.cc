@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/command/command.h"
 #include "weir/command/node_client.h"
@@ -117,9 +118,7 @@ Task<void> note_missing_mail_server(NodeClient& node) {
 // Keeps line breaks and escapes all other control characters.
 void print_lines(std::string_view text) {
   while (!text.empty()) {
-    const size_t end = std::min(text.find('\n'), text.size());
-    fmt::print("{}\n", printable(text.substr(0, end)));
-    text.remove_prefix(std::min(end + 1, text.size()));
+    fmt::print("{}\n", printable(take_part(text, '\n')));
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/consume_group.h"
 #include "weir/cli/consume_output.h"
 #include "weir/cli/consume_range.h"
@@ -13,8 +14,6 @@
 #include "weir/cli/record_format.h"
 #include "weir/cli/stall_report.h"
 #include "weir/client/consumer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/gaps.h"
 #include "weir/command/output.h"
 #include "weir/command/partition_list.h"
@@ -22,10 +21,8 @@
 
 namespace weir::cli {
 
-using command::Command;
 using command::OnInterrupt;
 using command::Option;
-using command::OptionList;
 using command::When;
 using command::find_topic;
 using command::is_reader_gone;
@@ -34,7 +31,6 @@ using command::parse_partitions;
 using command::parse_when;
 using command::report;
 using command::report_gaps;
-using command::run_client;
 using command::time_hint;
 using command::write_output;
 

@@ -5,20 +5,11 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
 namespace {
-
-std::string string_member(const codec::JsonValue& object, std::string_view name) {
-  const codec::JsonValue* const member = object.field(name);
-  return member == nullptr ? "" : member->text;
-}
-
-bool flag_member(const codec::JsonValue& object, std::string_view name) {
-  const codec::JsonValue* const member = object.field(name);
-  return member != nullptr && member->flag;
-}
 
 std::string line_of_change(const LoadResponse::Change& change) {
   std::string lines;
@@ -46,16 +37,19 @@ Result<LoadResponse> parse_load_response(std::string_view json) {
   const codec::JsonValue* const results = body.field("results");
   if (results == nullptr) return fail(ErrorCode::kMalformedFrame, "unexpected response; the server may not be a Weir node");
   LoadResponse response;
-  response.is_dry_run = flag_member(body, "dry_run");
+  response.is_dry_run = member_or_null(body, "dry_run").flag;
   for (const codec::JsonValue& result : results->items) {
-    response.statements.push_back({string_member(result, "tag"), string_member(result, "text")});
-    if (std::string warning = string_member(result, "warning"); !warning.empty()) response.warnings.push_back(std::move(warning));
-    if (std::string notice = string_member(result, "notice"); !notice.empty()) response.notices.push_back(std::move(notice));
+    response.statements.push_back({member_or_null(result, "tag").text, member_or_null(result, "text").text});
+    if (std::string warning = member_or_null(result, "warning").text; !warning.empty())
+      response.warnings.push_back(std::move(warning));
+    if (std::string notice = member_or_null(result, "notice").text; !notice.empty())
+      response.notices.push_back(std::move(notice));
   }
   if (const codec::JsonValue* const changes = body.field("changes")) {
     for (const codec::JsonValue& change : changes->items) {
-      response.changes.push_back({string_member(change, "name"), string_member(change, "kind"), string_member(change, "action"),
-                                  flag_member(change, "loses_records"), !string_member(change, "effect").empty()});
+      response.changes.push_back({member_or_null(change, "name").text, member_or_null(change, "kind").text,
+                                  member_or_null(change, "action").text, member_or_null(change, "loses_records").flag,
+                                  !member_or_null(change, "effect").text.empty()});
       if (const codec::JsonValue* const description = change.field("description")) {
         for (const codec::JsonValue& sentence : description->items) response.changes.back().description.push_back(sentence.text);
       }

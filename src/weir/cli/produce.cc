@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/input_lines.h"
 #include "weir/cli/line_outcomes.h"
 #include "weir/cli/produce_line.h"
@@ -11,8 +12,6 @@
 #include "weir/cli/record_time.h"
 #include "weir/client/transaction.h"
 #include "weir/command/amounts.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
 #include "weir/command/words.h"
@@ -20,12 +19,8 @@
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::OnInterrupt;
 using command::Option;
-using command::OptionList;
 using command::Progress;
 using command::counted;
 using command::find_topic;
@@ -33,8 +28,6 @@ using command::json_string;
 using command::parse_pair;
 using command::report_hint;
 using command::report_warning;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -20,7 +20,6 @@ class RecordFilter {
   // Every one of `conditions` must hold. Errors: kInvalidArgument, with what a condition looks like.
   static Result<RecordFilter> parse(const std::vector<std::string>& conditions, TimestampMs now);
 
-  bool is_empty() const { return conditions_.empty(); }
   bool holds(PartitionIndex partition, const record::Record& record) const;
 
  private:

@@ -1,6 +1,5 @@
 #include "weir/command/units.h"
 
-#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <optional>
@@ -9,6 +8,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "weir/base/text.h"
 
 namespace weir::command {
 
@@ -32,12 +33,6 @@ int64_t unit_ms(std::string_view unit, bool is_iso, bool after_t) {
   }
   if (unit == "ms") return 1;
   return unit == "s" ? kSecondMs : unit == "m" || unit == "min" ? kMinuteMs : unit == "h" ? kHourMs : unit == "d" ? kDayInMs : 0;
-}
-
-std::string lowered(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return lower;
 }
 
 // A number that is not below 0, off the front of `text`; "nan" is none.
@@ -64,7 +59,7 @@ std::optional<int64_t> timespan_of(std::string_view text) {
     size_t letters = 0;
     while (letters < text.size() && (text[letters] < '0' || text[letters] > '9') && (!is_iso || letters == 0)) ++letters;
     const std::string_view word = text.substr(0, letters);
-    const int64_t unit = is_iso ? unit_ms(word, true, after_t) : unit_ms(lowered(word), false, false);
+    const int64_t unit = is_iso ? unit_ms(word, true, after_t) : unit_ms(ascii_lower(word), false, false);
     if (unit == 0) return std::nullopt;
     text.remove_prefix(letters);
     total += *number * static_cast<double>(unit);
@@ -126,7 +121,7 @@ Result<uint64_t> parse_byte_count(std::string_view text) {
   constexpr std::pair<std::string_view, double> kUnits[] = {{"", 1}, {"b", 1}, {"k", 1 << 10}, {"kib", 1 << 10}, {"m", 1 << 20}, {"mib", 1 << 20}, {"g", 1 << 30}, {"gib", 1 << 30}};
   std::string_view rest = text;
   const auto number = take_number(rest);
-  const std::string word = lowered(rest);
+  const std::string word = ascii_lower(rest);
   for (const auto& [unit, factor] : kUnits) {
     if (number && word == unit && *number * factor <= static_cast<double>(kByteCountMax)) return static_cast<uint64_t>(*number * factor);
   }

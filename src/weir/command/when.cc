@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/command/units.h"
 
 namespace weir::command {
@@ -14,13 +15,6 @@ namespace weir::command {
 namespace {
 
 constexpr int64_t kDayMs = 86'400'000;
-
-std::optional<int64_t> whole_number(std::string_view text) {
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 // Takes exactly `digits` digits from the front.
 bool take_digits(std::string_view& text, size_t digits, int& number) {
@@ -86,8 +80,8 @@ Result<When> parse_when(std::string_view option, std::string_view text, Timestam
   if (text == "end") return When{Kind::kEnd, 0};
   if (text == "now") return When{Kind::kTime, now};
   if (text.starts_with('@')) {
-    if (const auto ms = whole_number(text.substr(1)); ms && *ms >= 0) return When{Kind::kTime, *ms};
-  } else if (const auto number = whole_number(text)) {
+    if (const auto ms = parse_integer<int64_t>(text.substr(1)); ms && *ms >= 0) return When{Kind::kTime, *ms};
+  } else if (const auto number = parse_integer<int64_t>(text)) {
     if (*number >= 0) return When{Kind::kOffset, *number};
     if (*number > INT64_MIN) return When{Kind::kLast, -*number};
   } else if (text.starts_with('-')) {

@@ -24,7 +24,6 @@ class Child {
   }
   ~Child();  // kills the process
 
-  pid_t pid() const { return pid_; }
   // Returns the ID of a running child of this process, such as a node's SQL process.
   std::optional<pid_t> find_child_pid() const;
   bool has_exited();

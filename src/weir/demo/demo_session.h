@@ -47,7 +47,6 @@ class DemoSession {
   client::Cluster& cluster() { return *cluster_; }
   const std::string& topic() const { return topic_; }
   const std::string& bootstrap() const { return bootstrap_; }
-  const std::string& dir() const { return dir_; }
   // The node's MQTT listener, which only the sensors story enables.
   const runtime::Endpoint& mqtt() const { return mqtt_; }
   // Requires `has_storefront`.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/codec/json.h"
 #include "weir/command/client_command.h"
 #include "weir/http/fetch.h"
@@ -16,17 +17,11 @@ using command::kInterrupted;
 using command::report;
 using command::watch_interrupts;
 
-std::string with_commas(uint64_t number) {
-  std::string text = fmt::format("{}", number);
-  for (size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, ",");
-  return text;
-}
-
 void print_verification(const Verification& verification) {
   fmt::print(
       "compared: page views of {} shoppers, {} carts, {} hours, {} recommendations, {} emails sent and {} listed as missed\n",
-      with_commas(verification.users), with_commas(verification.carts), verification.hours, verification.recommendations,
-      with_commas(verification.emails), with_commas(verification.missed));
+      count_text(verification.users), count_text(verification.carts), verification.hours, verification.recommendations,
+      count_text(verification.emails), count_text(verification.missed));
   for (const std::string& difference : verification.differences) fmt::print("different: {}\n", difference);
 }
 

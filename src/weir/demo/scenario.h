@@ -46,7 +46,6 @@ class Scenario {
   // `rate` is in events per second of event time.
   Scenario(uint64_t seed, int64_t start_us, double rate);
   ScenarioEvent next();
-  uint64_t count() const { return count_; }
 
  private:
   static constexpr size_t kShoppers = 1000;  // number of concurrently active shoppers

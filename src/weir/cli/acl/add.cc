@@ -4,18 +4,10 @@
 #include "weir/auth/principal.h"
 #include "weir/auth/roles.h"
 #include "weir/cli/acl/rule.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/command/report.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -7,9 +7,8 @@
 #include "weir/auth/roles.h"
 #include "weir/base/weir_topics.h"
 #include "weir/cli/acl/rule.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/metadata/acl_host.h"
 #include "weir/security/acl_index.h"
@@ -17,12 +16,6 @@
 namespace weir::cli {
 
 using client::AclBinding;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 using security::Operation;
 using security::Permission;
 

@@ -4,20 +4,12 @@
 #include "weir/auth/principal.h"
 #include "weir/auth/roles.h"
 #include "weir/cli/acl/rule.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/command/missing_permission.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -2,17 +2,9 @@
 #include <fmt/format.h>
 
 #include "weir/cli/acl/rule.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
+#include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -8,6 +8,7 @@
 #include "weir/auth/principal.h"
 #include "weir/auth/roles.h"
 #include "weir/base/ip_address.h"
+#include "weir/base/split.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/missing_permission.h"
 #include "weir/command/text_width.h"
@@ -49,9 +50,7 @@ AclBinding rule_for(const std::string& user, ResourceType type, std::string_view
 Result<std::vector<Operation>> operations_named(std::string_view text, ResourceType type) {
   std::vector<Operation> operations;
   while (!text.empty()) {
-    const size_t end = std::min(text.find(','), text.size());
-    const std::string_view word = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
+    const std::string_view word = take_part(text, ',');
     if (word.empty()) continue;
     const auto operation = security::parse_operation(word);
     const uint32_t known = security::operations_of(type) | 1U << static_cast<unsigned>(Operation::kAll);

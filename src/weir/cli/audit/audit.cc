@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "weir/cli/audit/records.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/terminal_output.h"
 #include "weir/command/text_width.h"
@@ -12,15 +12,9 @@
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::OnInterrupt;
-using command::OptionList;
 using command::printable;
-using command::run_client;
 using command::When;
-using runtime::Task;
 
 namespace {
 

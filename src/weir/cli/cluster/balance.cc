@@ -7,21 +7,15 @@
 #include "weir/balance/throttle.h"
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
 #include "weir/command/output.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::counted;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -7,13 +7,12 @@
 #include "weir/cli/cluster/auto_balance.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/doctor/findings.h"
 #include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/report.h"
 #include "weir/command/table.h"
@@ -21,14 +20,8 @@
 namespace weir::cli {
 
 using command::bytes_text;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::counted;
-using command::OptionList;
-using command::run_client;
 using command::Table;
-using runtime::Task;
 
 namespace {
 

@@ -9,9 +9,9 @@
 
 #include "weir/admin/elections.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
 #include "weir/command/output.h"
 #include "weir/command/table.h"
@@ -21,13 +21,7 @@ namespace weir::cli {
 using admin::LeaderlessPartition;
 using admin::ReplicaLog;
 using admin::ReplicaState;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::counted;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -25,7 +25,6 @@ namespace weir::cli {
 
 using command::Command;
 using command::counted;
-using command::OptionList;
 using node::RecoveryPlan;
 using runtime::Task;
 

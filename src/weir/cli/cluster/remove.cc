@@ -8,10 +8,10 @@
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/client/admin_features.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
 #include "weir/command/output.h"
 #include "weir/command/report.h"
@@ -19,13 +19,7 @@
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::counted;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -8,6 +8,7 @@
 #include "weir/admin/partitions.h"
 #include "weir/base/is_among.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/codec/json_members.h"
 #include "weir/command/amounts.h"
 #include "weir/command/progress.h"
 #include "weir/command/report.h"
@@ -25,15 +26,9 @@ constexpr Duration kDrainPollInterval = 200ms;
 constexpr Duration kDrainStartTimeMax = 30s;
 constexpr int kGroupReadsMax = 5;  // while it is rebalancing
 
-const codec::JsonValue& job_field(const codec::JsonValue& object, std::string_view name) {
-  static const codec::JsonValue kAbsent;
-  const codec::JsonValue* const field = object.field(name);
-  return field == nullptr ? kAbsent : *field;
-}
-
 std::vector<std::string> job_field_texts(const codec::JsonValue& object, std::string_view name) {
   std::vector<std::string> texts;
-  for (const codec::JsonValue& item : job_field(object, name).items) texts.push_back(item.text);
+  for (const codec::JsonValue& item : member_or_null(object, name).items) texts.push_back(item.text);
   return texts;
 }
 
@@ -68,19 +63,19 @@ Task<Result<void>> wait_for_handover(command::ClientContext* context, std::strin
 }  // namespace
 
 std::optional<admin::SqlJobs> parse_sql_jobs(const codec::JsonValue& response) {
-  if (!job_field(response, "shared").flag) return std::nullopt;
-  admin::SqlJobs found{.warning = job_field(response, "warning").text,
-                       .has_catalog_failure = job_field(response, "catalog_failed").flag};
-  for (const codec::JsonValue& job : job_field(response, "jobs").items) {
-    found.jobs.push_back({.job = job_field(job, "job").text,
+  if (!member_or_null(response, "shared").flag) return std::nullopt;
+  admin::SqlJobs found{.warning = member_or_null(response, "warning").text,
+                       .has_catalog_failure = member_or_null(response, "catalog_failed").flag};
+  for (const codec::JsonValue& job : member_or_null(response, "jobs").items) {
+    found.jobs.push_back({.job = member_or_null(job, "job").text,
                           .objects = job_field_texts(job, "objects"),
-                          .state = job_field(job, "state").text,
-                          .owner = job_field(job, "owner").text,
+                          .state = member_or_null(job, "state").text,
+                          .owner = member_or_null(job, "owner").text,
                           .standbys = job_field_texts(job, "standbys"),
-                          .lag_records = job_field(job, "lag_records").whole.value_or(-1),
-                          .standby_lag_records = job_field(job, "standby_lag_records").whole.value_or(-1),
-                          .reason = job_field(job, "reason").text,
-                          .wants_standby = job_field(job, "wants_standby").flag});
+                          .lag_records = member_or_null(job, "lag_records").whole.value_or(-1),
+                          .standby_lag_records = member_or_null(job, "standby_lag_records").whole.value_or(-1),
+                          .reason = member_or_null(job, "reason").text,
+                          .wants_standby = member_or_null(job, "wants_standby").flag});
   }
   return found;
 }

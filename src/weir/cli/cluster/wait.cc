@@ -2,21 +2,15 @@
 #include <fmt/format.h>
 
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/progress.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::duration_text;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

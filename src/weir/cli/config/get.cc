@@ -3,20 +3,17 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/config/target.h"
-#include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::ClusterArgs;
-using command::Command;
 using command::Table;
 using command::json_string;
 using command::nearest_hint;
-using command::run_client;
 
 namespace {
 

@@ -1,20 +1,17 @@
 // weir config set.
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/config/target.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::ClusterArgs;
-using command::Command;
 using command::counted;
 using command::parse_options;
-using command::run_client;
 
 namespace {
 

@@ -16,6 +16,7 @@
 #include "weir/base/internal_topics.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/doctor/findings.h"
 #include "weir/cli/doctor/security.h"
 #include "weir/cli/doctor/served_certificate.h"
@@ -23,8 +24,6 @@
 #include "weir/client/admin_brokers.h"
 #include "weir/client/admin_features.h"
 #include "weir/command/broker_probe.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
 #include "weir/command/text_width.h"
@@ -32,17 +31,11 @@
 namespace weir::cli {
 
 using command::BrokerProbe;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::OnInterrupt;
-using command::OptionList;
 using command::Progress;
 using command::json_string;
 using command::kFirstContactTimeout;
 using command::printable;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

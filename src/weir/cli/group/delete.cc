@@ -5,24 +5,18 @@
 #include <fmt/format.h>
 
 #include "weir/admin/group_requests.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/group/find.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
 #include "weir/command/group_command.h"
 #include "weir/command/output.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::find_partitions;
 using command::in_use_error;
-using command::OptionList;
 using command::printable;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

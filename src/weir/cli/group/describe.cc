@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include "weir/admin/group_requests.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/group/find.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/group_command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"
@@ -17,18 +17,12 @@ namespace weir::cli {
 using client::Committed;
 using client::GroupDescription;
 using client::PartitionKey;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
 using command::Table;
 using command::count_text;
 using command::json_string;
 using command::offsets_at;
 using command::partitions_text;
 using command::printable;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

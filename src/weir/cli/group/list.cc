@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/client/admin_groups.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
 #include "weir/command/group_command.h"
 #include "weir/command/output.h"
 #include "weir/command/table.h"
@@ -13,14 +13,8 @@
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
 using command::printable;
-using command::run_client;
 using command::Table;
-using runtime::Task;
 
 namespace {
 

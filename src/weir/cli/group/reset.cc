@@ -6,7 +6,7 @@
 
 #include "weir/admin/group_changes.h"
 #include "weir/admin/group_requests.h"
-#include "weir/command/command.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/command/group_command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"
@@ -19,10 +19,6 @@ namespace weir::cli {
 using client::CommittedOffsets;
 using client::PartitionKey;
 using client::PartitionSet;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
 using command::Table;
 using command::When;
 using command::find_group;
@@ -33,9 +29,7 @@ using command::offsets_at;
 using command::parse_timespan;
 using command::parse_when;
 using command::printable;
-using command::run_client;
 using command::time_hint;
-using runtime::Task;
 
 namespace {
 

@@ -1,23 +1,16 @@
 // weir topic alter.
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::explain_topic_error;
 using command::find_topic;
-using command::OptionList;
 using command::parse_options;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

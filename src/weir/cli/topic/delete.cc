@@ -3,20 +3,13 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::explain_topic_error;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

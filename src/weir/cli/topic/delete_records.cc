@@ -3,8 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/partition_list.h"
 #include "weir/command/table.h"
@@ -12,10 +11,6 @@
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
 using command::Table;
 using command::When;
 using command::explain_topic_error;
@@ -24,9 +19,7 @@ using command::iso_text;
 using command::json_string;
 using command::parse_partitions;
 using command::parse_when;
-using command::run_client;
 using command::time_hint;
-using runtime::Task;
 
 namespace {
 

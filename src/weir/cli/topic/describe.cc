@@ -7,11 +7,10 @@
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
 #include "weir/base/retention_readers.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/mirror/mirror.h"
 #include "weir/client/topic_mirror.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
@@ -19,15 +18,9 @@
 namespace weir::cli {
 
 using client::TopicPtr;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::find_topic;
 using command::json_string;
-using command::OptionList;
-using command::run_client;
 using command::Table;
-using runtime::Task;
 
 namespace {
 

@@ -7,10 +7,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/text_width.h"
 
@@ -19,14 +19,8 @@ namespace weir::cli {
 using client::OpenTransaction;
 using client::PartitionKey;
 using client::TransactionDescription;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
 using command::duration_text;
-using command::OptionList;
 using command::printable;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -1,10 +1,10 @@
 // weir txn diagnose.
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
@@ -14,16 +14,9 @@ namespace weir::cli {
 
 using client::PartitionKey;
 using client::TransactionDescription;
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::count_text;
 using command::duration_text;
-using command::OptionList;
 using command::printable;
-using command::run_client;
 using command::Table;
-using runtime::Task;
 
 namespace {
 

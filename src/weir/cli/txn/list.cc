@@ -1,23 +1,17 @@
 // weir txn list.
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
 using command::printable;
-using command::run_client;
 using command::Table;
-using runtime::Task;
 
 namespace {
 

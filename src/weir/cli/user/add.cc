@@ -7,25 +7,17 @@
 #include "weir/auth/digest.h"
 #include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/user/librdkafka_file.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
-#include "weir/command/client_command.h"
 #include "weir/command/client_file.h"
-#include "weir/command/command.h"
 #include "weir/command/data_dir.h"
 #include "weir/command/output.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 

@@ -3,20 +3,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/output.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 
