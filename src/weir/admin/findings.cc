@@ -8,6 +8,7 @@
 #include "weir/base/amounts.h"
 #include "weir/base/disk_reserve.h"
 #include "weir/base/loopback.h"
+#include "weir/base/split.h"
 #include "weir/base/weir_topics.h"
 
 namespace weir::admin {
@@ -33,9 +34,7 @@ std::string value_of(const Options& options, std::string_view name, std::string 
 std::vector<std::string_view> elements_of(std::string_view list) {
   std::vector<std::string_view> elements;
   while (!list.empty()) {
-    const size_t comma = std::min(list.find(','), list.size());
-    elements.push_back(list.substr(0, comma));
-    list.remove_prefix(std::min(comma + 1, list.size()));
+    elements.push_back(take_part(list, ','));
   }
   return elements;
 }

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/split.h"
 #include "weir/protocol/weir/balance_state.h"
 
 namespace weir::balance {
@@ -52,22 +53,12 @@ void add_rate_changes(const std::vector<ConfigEntry>& config, std::string_view o
   for (std::string& name : saved) changes.push_back({std::move(name), std::nullopt});
 }
 
-std::vector<std::string_view> replica_list_entries(std::string_view list) {
-  std::vector<std::string_view> entries;
-  while (!list.empty()) {
-    const size_t end = std::min(list.find_first_of(", "), list.size());
-    if (end > 0) entries.push_back(list.substr(0, end));
-    list.remove_prefix(std::min(end + 1, list.size()));
-  }
-  return entries;
-}
-
 void add_replica_list_changes(const std::vector<ConfigEntry>& config, std::string_view option,
                               const std::vector<std::string>& replicas, ThrottleOwner owner, std::vector<ConfigChange>& changes) {
   const std::string_view begin_mark = owner == ThrottleOwner::kCommand ? "2147483647:0" : kRoundThrottleMark;
   const std::string_view end_mark = owner == ThrottleOwner::kCommand ? "2147483647:1" : "2147483647:3";
   const std::string text = own_value(config, option, ConfigSource::kTopic).value_or("");
-  const std::vector<std::string_view> current = replica_list_entries(text);
+  const std::vector<std::string_view> current = nonempty_parts(text, ", ");
   if (current.size() == 1 && current.front() == "*") return;
   std::vector<std::string_view> wanted;
   bool is_added = false;

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 
 namespace weir::endpoints {
@@ -27,10 +28,8 @@ struct SignedRequest {
 std::vector<std::string_view> items_after(std::string_view list, char separator, std::string_view prefix) {
   std::vector<std::string_view> found;
   while (!list.empty()) {
-    const size_t end = std::min(list.find(separator), list.size());
-    if (const std::string_view item = trim(list.substr(0, end)); item.starts_with(prefix))
+    if (const std::string_view item = trim(take_part(list, separator)); item.starts_with(prefix))
       found.push_back(item.substr(prefix.size()));
-    list.remove_prefix(std::min(end + 1, list.size()));
   }
   return found;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "weir/base/split.h"
 #include "weir/replication/followers.h"
 
 namespace weir::replication {
@@ -26,9 +27,7 @@ std::optional<PartitionIndex> throttled_here(std::string_view word, BrokerId sel
 void ReplicationQuota::set_throttled_replicas(Uuid topic, std::string_view replicas, BrokerId self) {
   ThrottledPartitions throttled{.all = replicas == "*", .partitions = {}};
   while (!throttled.all && !replicas.empty()) {
-    const size_t comma = std::min(replicas.find(','), replicas.size());
-    if (const auto partition = throttled_here(replicas.substr(0, comma), self)) throttled.partitions.push_back(*partition);
-    replicas.remove_prefix(std::min(comma + 1, replicas.size()));
+    if (const auto partition = throttled_here(take_part(replicas, ','), self)) throttled.partitions.push_back(*partition);
   }
   if (throttled.all || !throttled.partitions.empty()) {
     throttled_[topic] = std::move(throttled);

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
 #include "weir/lake/iceberg/file_names.h"
 
@@ -24,30 +25,25 @@ constexpr char kVersionProperty[] = "weir.version";
 constexpr int64_t kMetadataCounterMax = int64_t{1} << 60;
 
 // These return an empty value for a missing field. read_metadata() validates the result as a whole.
-const JsonValue& json_member(const JsonValue& object, std::string_view name) {
-  static const JsonValue missing;
-  const JsonValue* value = object.field(name);
-  return value != nullptr ? *value : missing;
-}
-const std::string& json_text(const JsonValue& object, std::string_view name) { return json_member(object, name).text; }
+const std::string& json_text(const JsonValue& object, std::string_view name) { return member_or_null(object, name).text; }
 int64_t json_count(const JsonValue& object, std::string_view name) {
-  return std::clamp<int64_t>(json_member(object, name).whole.value_or(0), 0, kMetadataCounterMax);
+  return std::clamp<int64_t>(member_or_null(object, name).whole.value_or(0), 0, kMetadataCounterMax);
 }
 int64_t json_snapshot_id(const JsonValue& object, std::string_view name) {
-  const int64_t id = json_member(object, name).whole.value_or(0);
+  const int64_t id = member_or_null(object, name).whole.value_or(0);
   return id == -1 ? 0 : id;
 }
 Properties json_properties(const JsonValue& object, std::string_view name) {
   Properties properties;
-  for (const codec::JsonField& property : json_member(object, name).fields) properties[property.name] = property.value.text;
+  for (const codec::JsonField& property : member_or_null(object, name).fields) properties[property.name] = property.value.text;
   return properties;
 }
 
 TableColumn read_table_column(const JsonValue& field) {
-  const JsonValue& type = json_member(field, "type");
-  TableColumn column{json_count(field, "id"), json_text(field, "name"), type.text, 0, json_member(field, "required").flag,
+  const JsonValue& type = member_or_null(field, "type");
+  TableColumn column{json_count(field, "id"), json_text(field, "name"), type.text, 0, member_or_null(field, "required").flag,
                      json_text(field, "doc")};
-  if (!json_text(type, "element").empty() && !json_member(type, "element-required").flag && !column.is_required) {
+  if (!json_text(type, "element").empty() && !member_or_null(type, "element-required").flag && !column.is_required) {
     column.type = json_text(type, "element");
     column.element_id = json_count(type, "element-id");
   } else if (type.kind == JsonValue::Kind::kObject) {
@@ -62,9 +58,9 @@ TableColumn read_table_column(const JsonValue& field) {
 
 PartitionSpec read_default_spec(const JsonValue& root) {
   const int64_t id = json_count(root, "default-spec-id");
-  for (const JsonValue& spec : json_member(root, "partition-specs").items) {
+  for (const JsonValue& spec : member_or_null(root, "partition-specs").items) {
     if (json_count(spec, "spec-id") != id) continue;
-    const std::vector<JsonValue>& fields = json_member(spec, "fields").items;
+    const std::vector<JsonValue>& fields = member_or_null(spec, "fields").items;
     if (fields.empty()) return {id};
     if (fields.size() == 1 && json_text(fields[0], "transform") == "day")
       return {id, json_count(fields[0], "source-id"), json_count(fields[0], "field-id"), json_text(fields[0], "name")};
@@ -74,7 +70,7 @@ PartitionSpec read_default_spec(const JsonValue& root) {
 
 void read_snapshots(const JsonValue& root, TableMetadata& metadata) {
   metadata.current_snapshot_id = json_snapshot_id(root, "current-snapshot-id");
-  for (const JsonValue& snapshot : json_member(root, "snapshots").items) {
+  for (const JsonValue& snapshot : member_or_null(root, "snapshots").items) {
     metadata.snapshots.push_back({.sequence_number = json_count(snapshot, "sequence-number"),
                                   .id = json_snapshot_id(snapshot, "snapshot-id"),
                                   .parent_id = json_snapshot_id(snapshot, "parent-snapshot-id"),
@@ -85,7 +81,7 @@ void read_snapshots(const JsonValue& root, TableMetadata& metadata) {
   }
   // The snapshots from before an upgrade to format version 2 all have the number 0.
   std::ranges::sort(metadata.snapshots, {}, [](const Snapshot& one) { return std::pair(one.sequence_number, one.time); });
-  for (const auto& [name, ref] : json_member(root, "refs").fields) {
+  for (const auto& [name, ref] : member_or_null(root, "refs").fields) {
     if (name != "main") {
       metadata.refs.push_back({name, json_snapshot_id(ref, "snapshot-id"), json_text(ref, "type") == "branch"});
       continue;
@@ -105,11 +101,11 @@ Result<TableMetadata> read_metadata(const JsonValue& root) {
   metadata.last_updated = json_count(root, "last-updated-ms");
   metadata.last_column_id = json_count(root, "last-column-id");
   metadata.spec = read_default_spec(root);
-  for (const JsonValue& json : json_member(root, "schemas").items) {
+  for (const JsonValue& json : member_or_null(root, "schemas").items) {
     TableSchema& schema = metadata.schemas.emplace_back();
     schema.id = json_count(json, "schema-id");
-    for (const JsonValue& field : json_member(json, "fields").items) schema.columns.push_back(read_table_column(field));
-    for (const JsonValue& id : json_member(json, "identifier-field-ids").items)
+    for (const JsonValue& field : member_or_null(json, "fields").items) schema.columns.push_back(read_table_column(field));
+    for (const JsonValue& id : member_or_null(json, "identifier-field-ids").items)
       schema.identifier_ids.push_back(id.whole.value_or(0));
   }
   read_snapshots(root, metadata);

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "weir/codec/json_members.h"
 #include "weir/schema/limits.h"
 
 namespace weir::schema {
@@ -17,11 +18,6 @@ constexpr std::string_view JsonShape::* kJsonShapeTexts[] = {&JsonShape::format,
 std::string_view json_attribute(const JsonValue* object, std::string_view name) {
   const JsonValue* const value = object == nullptr ? nullptr : object->field(name);
   return value == nullptr ? std::string_view() : std::string_view(value->text).substr(0, kNameBytesMax);
-}
-
-std::span<const JsonValue> json_array_at(const JsonValue& object, std::string_view name) {
-  const JsonValue* const value = object.field(name);
-  return value == nullptr ? std::span<const JsonValue>() : value->items;
 }
 
 JsonShape shape_of_both(JsonShape a, const JsonShape& b) {
@@ -45,8 +41,8 @@ JsonShape shape_of_either(JsonShape a, const JsonShape& b) {
 }
 
 JsonShape own_json_shape(const JsonValue& schema) {
-  JsonShape shape{.type = json_array_at(schema, "type").empty() ? json_attribute(&schema, "type") : "null"};
-  for (const JsonValue& name : json_array_at(schema, "type")) shape = shape_of_either(shape, {.type = name.text});
+  JsonShape shape{.type = member_or_null(schema, "type").items.empty() ? json_attribute(&schema, "type") : "null"};
+  for (const JsonValue& name : member_or_null(schema, "type").items) shape = shape_of_either(shape, {.type = name.text});
   shape.format = json_attribute(&schema, "format");
   shape.items = schema.field("prefixItems") == nullptr ? schema.field("items") : nullptr;
   shape.connect_type = json_attribute(&schema, "connect.type");
@@ -65,10 +61,10 @@ JsonShape JsonShapes::shape(const JsonValue& schema, size_t depth) {
   if (!is_new) return entry->second;
   JsonShape all = own_json_shape(schema);
   if (model_.targets.contains(&schema)) all = shape_of_both(all, shape(*model_.targets.at(&schema), depth + 1));
-  for (const JsonValue& part : json_array_at(schema, "allOf")) all = shape_of_both(all, shape(part, depth + 1));
+  for (const JsonValue& part : member_or_null(schema, "allOf").items) all = shape_of_both(all, shape(part, depth + 1));
   for (const std::string_view keyword : {"oneOf", "anyOf"}) {
     JsonShape any{.type = "null"};
-    for (const JsonValue& branch : json_array_at(schema, keyword)) any = shape_of_either(any, shape(branch, depth + 1));
+    for (const JsonValue& branch : member_or_null(schema, keyword).items) any = shape_of_either(any, shape(branch, depth + 1));
     if (any.type != "null") all = shape_of_both(all, any);
   }
   return entry->second = all;
