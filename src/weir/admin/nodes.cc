@@ -1,6 +1,5 @@
 #include "weir/admin/nodes.h"
 
-#include <algorithm>
 #include <utility>
 
 #include <fmt/format.h>

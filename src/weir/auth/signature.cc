@@ -8,8 +8,6 @@
 #include <openssl/evp.h>
 #include <openssl/param_build.h>
 
-#include "weir/auth/digest.h"
-
 namespace weir::auth {
 namespace {
 

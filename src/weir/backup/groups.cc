@@ -1,7 +1,6 @@
 #include "weir/backup/groups.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 

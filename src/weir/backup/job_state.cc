@@ -1,7 +1,5 @@
 #include "weir/backup/job_state.h"
 
-#include <algorithm>
-
 #include <fmt/core.h>
 
 #include "weir/streams/state/frame_reader.h"

@@ -22,7 +22,6 @@
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
 #include "weir/backup/schema_restore.h"
-#include "weir/backup/sql_backup.h"
 #include "weir/backup/sql_restore.h"
 #include "weir/backup/target_check.h"
 #include "weir/backup/verify.h"

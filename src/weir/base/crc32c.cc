@@ -2,8 +2,6 @@
 
 #include <isa-l/crc.h>
 
-#include <array>
-
 namespace weir {
 namespace {
 

@@ -5,7 +5,6 @@
 
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/own_connection.h"
-#include "weir/bench/summary.h"
 #include "weir/command/amounts.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"

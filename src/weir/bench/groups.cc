@@ -6,7 +6,6 @@
 
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/group_member.h"
-#include "weir/bench/summary.h"
 #include "weir/client/admin_groups.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"

@@ -1,7 +1,5 @@
 #include "weir/bench/summary.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "weir/command/amounts.h"

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "weir/record/batches.h"
-#include "weir/record/control.h"
 
 namespace weir::client {
 

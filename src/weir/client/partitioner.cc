@@ -1,6 +1,5 @@
 #include "weir/client/partitioner.h"
 
-#include <cstring>
 #include <vector>
 
 namespace weir::client {

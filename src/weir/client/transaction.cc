@@ -1,7 +1,5 @@
 #include "weir/client/transaction.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "weir/client/admin_brokers.h"

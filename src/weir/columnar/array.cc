@@ -1,7 +1,5 @@
 #include "weir/columnar/array.h"
 
-#include <algorithm>
-
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
 #include "weir/columnar/row.h"

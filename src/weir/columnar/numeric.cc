@@ -1,7 +1,6 @@
 #include "weir/columnar/numeric.h"
 
 #include <algorithm>
-#include <array>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/power_of_ten.h"

@@ -1,5 +1,4 @@
 // Converts Numeric from and to text and double.
-#include <algorithm>
 #include <charconv>
 #include <cmath>
 

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/auth/digest.h"
 #include "weir/base/text.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_properties.h"

@@ -1,7 +1,5 @@
 #include "weir/command/option_list.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>

@@ -1,6 +1,5 @@
 #include "weir/console/sql_results.h"
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>

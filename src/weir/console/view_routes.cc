@@ -12,7 +12,6 @@
 #include "weir/console/sql_text.h"
 #include "weir/engine/complete_results.h"
 #include "weir/http/json_response.h"
-#include "weir/http/text.h"
 
 namespace weir::console {
 namespace {

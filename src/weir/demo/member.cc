@@ -1,5 +1,4 @@
 // weir demo member: one of a group that keeps the shop's numbers, until Ctrl-C. See shop_state.h for how they last.
-#include <algorithm>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,5 @@
 #include "weir/demo/verification.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"

@@ -1,7 +1,5 @@
 #include "weir/engine/map_steps.h"
 
-#include <algorithm>
-
 #include "weir/base/memory_charge.h"
 #include "weir/streams/ops/map.h"
 #include "weir/streams/ops/random_map.h"

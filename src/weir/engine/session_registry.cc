@@ -1,6 +1,5 @@
 #include "weir/engine/session_registry.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "weir/base/utf8.h"

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/http/text.h"
 
 namespace weir::http {
 namespace {

@@ -4,7 +4,6 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
-#include "weir/http/text.h"
 
 namespace weir::http {
 

@@ -6,7 +6,6 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
-#include "weir/http/text.h"
 
 namespace weir::http {
 

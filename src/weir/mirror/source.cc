@@ -8,7 +8,6 @@
 #include "weir/auth/bearer.h"
 #include "weir/auth/exchange.h"
 #include "weir/auth/jaas.h"
-#include "weir/base/text.h"
 #include "weir/client/bootstrap.h"
 #include "weir/connect/context.h"
 #include "weir/oauth/options.h"

@@ -1,5 +1,4 @@
 // The part of adopt.h that reads the metadata log, whole and without opening it.
-#include <algorithm>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

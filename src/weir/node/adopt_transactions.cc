@@ -1,5 +1,4 @@
 // Finds open transactions for adopt.h. An open transaction blocks read_committed consumers until it ends.
-#include <algorithm>
 #include <map>
 
 #include <fmt/format.h>

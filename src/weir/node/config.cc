@@ -1,7 +1,6 @@
 #include "weir/node/config.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

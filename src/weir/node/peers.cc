@@ -1,7 +1,5 @@
 #include "weir/node/peers.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "weir/node/inter_broker_listener.h"

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/http/text.h"
 #include "weir/runtime/disk.h"
 
 namespace weir::oauth {

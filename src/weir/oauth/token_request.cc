@@ -5,8 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/auth/digest.h"
-#include "weir/auth/signature.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_members.h"

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/pgwire/positions.h"
 #include "weir/pgwire/token_reader.h"
 
 namespace weir::pgwire {

@@ -1,7 +1,5 @@
 #include "weir/pgwire/messages.h"
 
-#include <algorithm>
-
 #include "weir/base/sql_state.h"
 #include "weir/sql/pg_catalog/system_types.h"
 

@@ -1,7 +1,6 @@
 // Executes the statements of session_command.h.
 #include <fmt/format.h>
 
-#include "weir/pgwire/positions.h"
 #include "weir/pgwire/session.h"
 
 namespace weir::pgwire {

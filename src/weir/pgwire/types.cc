@@ -1,7 +1,6 @@
 #include "weir/pgwire/types.h"
 
 #include <algorithm>
-#include <array>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 #include "weir/protocol/decode.h"
 
 #include <algorithm>
-#include <bit>
 
 #include <fmt/core.h>
 

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
-
 namespace weir::raft {
 
 void Follower::enter(Mode mode) {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "weir/base/assert.h"
-
 namespace weir::raft {
 namespace {
 

@@ -1,7 +1,6 @@
 #include "weir/replication/retention_holds.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "weir/base/disk_reserve.h"

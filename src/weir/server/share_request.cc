@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "weir/coordinator/group_coordinator.h"
-#include "weir/coordinator/share/persister.h"
 
 namespace weir::server {
 namespace {

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "weir/base/text.h"
 #include "weir/shell/commands.h"
 #include "weir/shell/statement_scan.h"

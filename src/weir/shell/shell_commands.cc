@@ -1,5 +1,4 @@
 // The backslash commands.
-#include <algorithm>
 #include <cstdio>
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
 // The interactive loop of the shell.
-#include <algorithm>
 #include <cstdio>
 
 #include <fmt/format.h>

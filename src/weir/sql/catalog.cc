@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "weir/base/assert.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"

@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/parser/print.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sqltest/firings.h"
 #include "weir/sqltest/test_node.h"

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/record/batches.h"
 #include "weir/storage/producer_replay.h"
 #include "weir/storage/segment_files.h"

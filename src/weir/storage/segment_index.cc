@@ -1,6 +1,5 @@
 // Loading the largest timestamp of a segment, and rebuilding its indexes. Index files have no checksums, and a wrong entry would
 // make a reader skip records or retention delete a segment too early, so entries are verified against the log.
-#include <algorithm>
 
 #include <fmt/format.h>
 

@@ -1,8 +1,5 @@
 #include "weir/streams/row_record.h"
 
-#include <algorithm>
-#include <vector>
-
 #include <fmt/format.h>
 
 #include "weir/base/text.h"

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/tls/certificate.h"
 #include "weir/tls/issue.h"
 #include "weir/tls/store.h"
 

@@ -1,7 +1,5 @@
 #include "weir/tls/options.h"
 
-#include <algorithm>
-#include <cctype>
 #include <string_view>
 
 #include <fmt/core.h>

@@ -13,7 +13,6 @@
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
 #include "weir/http/outbound_socket.h"
-#include "weir/http/text.h"
 
 namespace weir::alert {
 namespace {

@@ -6,7 +6,6 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/text.h"
-#include "weir/http/text.h"
 
 namespace weir::alert {
 namespace {

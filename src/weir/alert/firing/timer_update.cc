@@ -1,6 +1,5 @@
 #include "weir/alert/firing/timer_update.h"
 
-#include <algorithm>
 #include <string>
 
 #include "weir/alert/delivery/notifier_state.h"

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/utf8.h"
 #include "weir/cli/cert/local_node.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/command.h"

@@ -1,8 +1,6 @@
 // weir cert show.
 #include <unistd.h>
 
-#include <algorithm>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

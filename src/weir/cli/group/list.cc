@@ -6,7 +6,6 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_groups.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/group_command.h"
 #include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"

@@ -1,5 +1,4 @@
 // weir login.
-#include <algorithm>
 
 #include <fmt/format.h>
 

@@ -8,7 +8,6 @@
 #include "weir/command/output.h"
 #include "weir/command/table.h"
 #include "weir/command/text_width.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 

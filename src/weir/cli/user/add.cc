@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/auth/digest.h"
 #include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/cli/cluster_command.h"

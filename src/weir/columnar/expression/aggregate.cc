@@ -6,7 +6,6 @@
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
-#include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
 #include "weir/columnar/time/session_zone.h"
 

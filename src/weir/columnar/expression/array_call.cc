@@ -18,7 +18,6 @@
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/zone_argument.h"
-#include "weir/columnar/row.h"
 #include "weir/columnar/row_work.h"
 #include "weir/columnar/time/session_zone.h"
 

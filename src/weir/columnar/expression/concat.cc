@@ -1,7 +1,6 @@
 // concat and concat_ws. They skip NULLs, and write a boolean as t or f, whereas || writes true or false.
 #include <fmt/core.h>
 
-#include "weir/base/assert.h"
 #include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"

@@ -1,7 +1,6 @@
 #include "weir/columnar/expression/expression_text.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include <fmt/core.h>
 

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/membership.h"

@@ -7,7 +7,6 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/math_v1.h"
-#include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
 namespace {

@@ -4,7 +4,6 @@
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
-#include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/zoned_text.h"

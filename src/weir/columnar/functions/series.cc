@@ -1,6 +1,5 @@
 // Functions that build arrays from other values: series of numbers and timestamps, and the parts of a string or a jsonb value.
 // The planner turns the result of a set-returning function into one row per element.
-#include <algorithm>
 #include <cmath>
 #include <optional>
 

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/pair_statistics.h"
 #include "weir/columnar/portable_nan.h"

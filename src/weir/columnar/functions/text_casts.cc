@@ -1,7 +1,6 @@
 // Casts from and to text. Invalid input is reported in PostgreSQL's wording.
 #include <charconv>
 #include <cmath>
-#include <limits>
 #include <utility>
 
 #include <fmt/core.h>

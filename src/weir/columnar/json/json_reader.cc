@@ -14,7 +14,6 @@
 #include "weir/base/text.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/json/json_nulls.h"
-#include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_template.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/json/json_value.h"

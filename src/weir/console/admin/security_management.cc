@@ -1,5 +1,4 @@
 // The handlers for SCRAM users, ACLs and quotas.
-#include <algorithm>
 #include <cstdlib>
 #include <span>
 

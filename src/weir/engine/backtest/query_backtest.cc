@@ -21,7 +21,6 @@
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query_error.h"
-#include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/streams/batch_bytes.h"

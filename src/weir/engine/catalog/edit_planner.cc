@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"

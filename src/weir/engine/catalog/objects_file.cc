@@ -10,7 +10,6 @@
 #include "weir/codec/json_writer.h"
 #include "weir/engine/catalog/resolution_json.h"
 #include "weir/engine/catalog/version_json.h"
-#include "weir/sql/catalog.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/statement_rewrite.h"
 

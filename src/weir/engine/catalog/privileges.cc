@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/sql_state.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/system_views.h"
 

@@ -1,6 +1,5 @@
 #include "weir/engine/connector/connector_sinks.h"
 
-#include <algorithm>
 #include <memory>
 
 #include <fmt/core.h>

@@ -1,6 +1,5 @@
 #include "weir/engine/connector/connector_sources.h"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/core.h>
@@ -11,7 +10,6 @@
 #include "weir/engine/catalog/source_definition.h"
 #include "weir/engine/connector/running_source.h"
 #include "weir/engine/table/table_topic.h"
-#include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statement/statements.h"
 
 namespace weir::engine {

@@ -1,7 +1,5 @@
 #include "weir/engine/failover/directory_import.h"
 
-#include <algorithm>
-
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"

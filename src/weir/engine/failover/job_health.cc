@@ -1,7 +1,5 @@
 #include "weir/engine/failover/job_health.h"
 
-#include <algorithm>
-
 #include <fmt/core.h>
 
 #include "weir/engine/failover/failover.h"

@@ -8,7 +8,6 @@
 #include "weir/engine/connector/running_source.h"
 #include "weir/engine/failover/job_scheduler.h"
 #include "weir/engine/failover/owner_requests.h"
-#include "weir/engine/view_warnings.h"
 #include "weir/sql/resolution.h"
 
 namespace weir::engine {

@@ -10,7 +10,6 @@
 #include "weir/engine/job/first_state.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/job_listing.h"
-#include "weir/engine/view_warnings.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "weir/engine/catalog/source_definition.h"
-#include "weir/engine/view_warnings.h"
 
 namespace weir::engine {
 

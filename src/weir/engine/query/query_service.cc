@@ -23,7 +23,6 @@
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/system_views.h"
-#include "weir/streams/job/dataflow.h"
 #include "weir/streams/source/topic_readers.h"
 
 namespace weir::engine {

@@ -1,7 +1,6 @@
 #include "weir/engine/status/alert_periods.h"
 
 #include <algorithm>
-#include <set>
 
 #include <fmt/core.h>
 

@@ -1,7 +1,6 @@
 #include "weir/engine/status/step_report.h"
 
 #include <optional>
-#include <span>
 #include <utility>
 
 #include <fmt/format.h>

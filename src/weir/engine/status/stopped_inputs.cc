@@ -1,6 +1,5 @@
 #include "weir/engine/status/stopped_inputs.h"
 
-#include <algorithm>
 #include <set>
 
 namespace weir::engine {

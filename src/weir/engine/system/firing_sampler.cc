@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/alert/alert_dataflow.h"
 #include "weir/engine/system/firing_rows.h"
 #include "weir/sql/system_views.h"
 

@@ -11,7 +11,6 @@
 #include "weir/base/assert.h"
 #include "weir/engine/catalog/object_store.h"
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/object_status.h"
 #include "weir/engine/system/cluster_samples.h"
 #include "weir/engine/system/firing_sampler.h"
 #include "weir/engine/system/object_samples.h"

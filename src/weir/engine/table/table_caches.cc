@@ -1,7 +1,6 @@
 #include "weir/engine/table/table_caches.h"
 
 #include <algorithm>
-#include <set>
 #include <span>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #include "weir/metadata/controller/config_resources.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "weir/base/name_pattern.h"

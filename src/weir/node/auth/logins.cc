@@ -1,8 +1,5 @@
 #include "weir/node/auth/logins.h"
 
-#include <algorithm>
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "weir/auth/bearer.h"

@@ -1,6 +1,5 @@
 #include "weir/node/http/shared_logouts.h"
 
-#include <algorithm>
 #include <charconv>
 
 #include "weir/console/login/ticket.h"

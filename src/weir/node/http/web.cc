@@ -1,7 +1,5 @@
 #include "weir/node/http/web.h"
 
-#include <algorithm>
-
 #include "weir/node/auth/oidc_client.h"
 #include "weir/node/http/caller_transport.h"
 #include "weir/node/http/descriptor_share.h"

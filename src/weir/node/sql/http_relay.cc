@@ -7,7 +7,6 @@
 #include "weir/console/sql_text.h"
 #include "weir/http/admission.h"
 #include "weir/http/json_response.h"
-#include "weir/http/text.h"
 #include "weir/node/sql/sql_supervisor.h"
 
 namespace weir::node {

@@ -1,7 +1,5 @@
 #include "weir/node/tier/restored_directory.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"

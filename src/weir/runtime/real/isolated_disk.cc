@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cstring>
 #include <functional>
-#include <optional>
 
 #include "weir/runtime/event.h"
 #include "weir/runtime/real/directory.h"

@@ -1,7 +1,6 @@
 #include "weir/runtime/sim/switch.h"
 
 #include <algorithm>
-#include <vector>
 
 namespace weir::runtime {
 

@@ -1,5 +1,4 @@
 // Avro's rules of schema resolution, applied to two schemas instead of a value.
-#include <algorithm>
 #include <deque>
 #include <map>
 #include <set>

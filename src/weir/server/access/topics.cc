@@ -1,6 +1,5 @@
 // Guards for topics. Produce requires WRITE, Fetch requires READ and offset lookups require DESCRIBE; administration requires
 // CREATE, DELETE or ALTER.
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>

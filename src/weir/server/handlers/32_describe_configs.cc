@@ -5,7 +5,6 @@
 //   A request of a few bytes a resource may not have an answer of gigabytes: resources beyond kRowsMax are INVALID_REQUEST.
 //   A request with one mirror resource returns the status of mirrors.
 #include <algorithm>
-#include <charconv>
 
 #include "weir/protocol/weir/mirror_wire.h"
 #include "weir/base/topic_name.h"

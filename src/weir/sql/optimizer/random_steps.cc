@@ -1,6 +1,5 @@
 #include "weir/sql/optimizer/random_steps.h"
 
-#include <algorithm>
 #include <map>
 
 #include "weir/columnar/expression/conjuncts.h"

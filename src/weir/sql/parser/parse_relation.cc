@@ -1,5 +1,4 @@
 // Parses the FROM clause.
-#include <algorithm>
 #include <iterator>
 #include <optional>
 

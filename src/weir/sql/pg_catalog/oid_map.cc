@@ -6,7 +6,6 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/sql/names/search_path.h"
-#include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 #include "weir/sql/schema_names.h"

@@ -1,5 +1,4 @@
 // Rows for schemas, roles, the database and other server-wide objects.
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>

@@ -1,7 +1,6 @@
 #include "weir/sql/pg_catalog/system_types.h"
 
 #include <algorithm>
-#include <array>
 #include <vector>
 
 #include <fmt/format.h>

@@ -10,7 +10,6 @@
 
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/optimizer/steps.h"
-#include "weir/sql/planner/columns.h"
 #include "weir/sql/replayed_source.h"
 
 namespace weir::sql {

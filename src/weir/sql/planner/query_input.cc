@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/time/time_text.h"
 #include "weir/sql/binder/statement/reader_view.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/pg_catalog/system_relations.h"

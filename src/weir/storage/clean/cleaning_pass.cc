@@ -7,7 +7,6 @@
 #include "weir/base/assert.h"
 #include "weir/record/batches.h"
 #include "weir/runtime/cached_file.h"
-#include "weir/storage/log_directory.h"
 
 namespace weir::storage {
 namespace {

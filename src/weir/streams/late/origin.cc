@@ -3,7 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/sink/outbox_rows.h"
 

@@ -2,8 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/topic_bounds.h"
 

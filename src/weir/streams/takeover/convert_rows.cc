@@ -1,5 +1,4 @@
 // Converts the rows that are stored whole: those of a view, of its copies, of held output and of schedules.
-#include <algorithm>
 #include <utility>
 
 #include "weir/streams/ops/convertible.h"

@@ -6,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/state/spill.h"

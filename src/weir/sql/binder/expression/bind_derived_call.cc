@@ -1,7 +1,5 @@
 // Binds the functions that are defined by casts, operators or the clock.
-#include <algorithm>
 
-#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/function_scope.h"

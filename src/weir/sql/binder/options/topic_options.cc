@@ -7,7 +7,6 @@
 
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
-#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/options/idle_timeout.h"
 #include "weir/sql/binder/options/key_options.h"

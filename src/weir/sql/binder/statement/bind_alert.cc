@@ -9,7 +9,6 @@
 #include "weir/columnar/time/time_zone.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/statements.h"
-#include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
 #include "weir/streams/plan_properties.h"
 

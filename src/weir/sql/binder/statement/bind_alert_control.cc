@@ -10,7 +10,6 @@
 #include "weir/columnar/expression/expression.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/statements.h"
-#include "weir/sql/planner/columns.h"
 #include "weir/sql/session_time_zone.h"
 
 namespace weir::sql {

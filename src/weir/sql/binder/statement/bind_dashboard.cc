@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
-#include "weir/base/text.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/clock_functions.h"
 #include "weir/sql/binder/options/format_options.h"
@@ -16,7 +15,6 @@
 #include "weir/sql/dashboard.h"
 #include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/lexer.h"
-#include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/session_time_zone.h"
 #include "weir/sql/system_views.h"
 #include "weir/sql/user_function.h"

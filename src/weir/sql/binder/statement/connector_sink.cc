@@ -1,6 +1,5 @@
 #include "weir/sql/binder/statement/connector_sink.h"
 
-#include <algorithm>
 #include <map>
 #include <string>
 

@@ -10,7 +10,6 @@
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
-#include "weir/columnar/array.h"
 #include "weir/columnar/numeric.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/streams/decode/resolved_schema.h"

@@ -10,7 +10,6 @@
 #include <cstring>
 #include <memory>
 #include <numbers>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>

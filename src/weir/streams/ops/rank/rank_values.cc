@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/key_list.h"
