@@ -164,12 +164,11 @@ class SourceFormats(NodeTest):
             self.node.produce("db.fees", [{"key": {"id": key}, "value": value}])
 
         self.node.command("topic", "create", "db.fees", "--partitions", "1", "--config", "retention.ms=86400000")
-        self.node.create_topic("db.transaction")
         change(1)
         change(2, fee=10, lap=0)
         options = "topic = 'db.fees', format = 'debezium', time_unit = 'milliseconds'"
         warnings = self.node.psql(f"CREATE SOURCE fees (id int PRIMARY KEY, fee int, later int) WITH ({options})").stderr
-        self.assertRegex(warnings, "(?s)part of a transaction.*cleanup.policy=compact")
+        self.assertRegex(warnings, "cleanup.policy=compact")
         self.node.query("CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n, sum(fee) AS fee FROM fees")
         change(3, fee=None, lap=30_000_000)
         self.assert_rows("total", ["3|10"])

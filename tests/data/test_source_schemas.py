@@ -296,6 +296,36 @@ class SourceSchemas(RegistryTest):
         self.node.query("CREATE SOURCE changes WITH (topic = 'changes', format = 'registry')")
         self.assert_rows("changes", ["1|long|1970-01-01 00:00:00.000001"])
 
+    def test_checks_of_avro_change_events(self):
+        """Fails if half of a transaction is visible, or if a renamed column of a derived or a declared source becomes NULL."""
+        self.start("db.shop.fees", "db.transaction")
+
+        def change(number, transaction, **fields):
+            row = avro("Value", id="int", **dict.fromkeys(fields, (["null", "int"], {"default": None})))
+            block = ["null", avro("block", id="string", total_order="long")]
+            envelope = avro("Envelope", before=["null", row], after=["null", "Value"], op="string", transaction=block)
+            value = {"before": None, "after": {"id": number, **fields}, "op": "c"}
+            value["transaction"] = transaction and {"id": transaction, "total_order": number}
+            key = self.serialize("db.shop.fees", avro("Key", id="int"), {"id": number}, MessageField.KEY)
+            self.send("db.shop.fees", (key, self.serialize("db.shop.fees", envelope, value)))
+
+        change(1, None, fee=1)
+        for name, columns in (("derived", ""), ("declared", "(id int PRIMARY KEY, fee int)")):
+            self.node.query(f"CREATE SOURCE {name} {columns} WITH (topic = 'db.shop.fees', format = 'registry')")
+        change(2, "t", fee=2)
+        counts = {"type": "array", "items": avro("collection", data_collection="string", event_count="long")}
+        end = {"status": "END", "id": "t", "data_collections": [{"data_collection": "shop.fees", "event_count": 2}]}
+        marker = avro("Marker", status="string", id="string", data_collections=["null", counts])
+        self.send("db.transaction", self.serialize("db.transaction", marker, end))
+        self.assertEqual(self.node.query("SELECT * FROM derived", "SELECT * FROM declared"), ["1|1", "1|1"])
+        change(3, "t", fee=3)
+        self.assert_rows("declared", ["1|1", "2|2", "3|3"])
+        change(4, None, cents=4)
+        for name in ("derived", "declared"):
+            self.assertRegex(self.node.psql(f"SELECT * FROM {name}").stderr, "ERROR.*field fee.*renamed or dropped")
+            self.node.query(f"ALTER SOURCE {name} REFRESH")
+            self.assertEqual(self.node.query(f"SELECT count(*), sum(fee) FROM {name}"), ["4|6"])
+
     def test_protobuf_json_and_inline_schemas(self):
         """Property: each schema type gives columns and rows, with and without a prefix. Fails if one is misread."""
         self.start("proto", "json", "bare_proto", "bare_avro")

@@ -40,6 +40,7 @@ WarningType issue_type(RowIssue::Kind kind, bool has_ttl) {
     case RowIssue::Kind::kFailed: return {"Evaluation errors", "Fix the query, or correct the rows."};
     case RowIssue::Kind::kInputGap: return {"Gap in the input", "Recreate the object if its topics have all records."};
     case RowIssue::Kind::kOutputGap: return {"Gap in the output", "Recreate the sink to write all rows."};
+    case RowIssue::Kind::kDoubt: return {"Change events fail a check", "Correct the source or the connector."};
   }
   return {};
 }
@@ -75,6 +76,7 @@ std::string issue_summary(const RowIssue& issue, bool has_ttl) {
     case RowIssue::Kind::kFailed: return fmt::format("omitted {} because of evaluation errors", counted_noun(issue.count, "row"));
     case RowIssue::Kind::kInputGap: return fmt::format("continued after {} in its input", counted_noun(issue.count, "gap"));
     case RowIssue::Kind::kOutputGap: return fmt::format("has {} in its output", counted_noun(issue.count, "gap"));
+    case RowIssue::Kind::kDoubt: return "may be wrong, because its change events fail a check";
   }
   return {};
 }
@@ -97,8 +99,9 @@ std::string issue_text(const RowIssue& issue, const WarningSubject& subject, boo
   const bool is_source =
       subject.kind == sql::ObjectKind::kSource || subject.kind == sql::ObjectKind::kTable;  // only its dead letters have a status
   const bool is_gap = issue.kind == RowIssue::Kind::kInputGap || issue.kind == RowIssue::Kind::kOutputGap;
-  text += is_source && !is_gap ? fmt::format("has {}", counted_noun(issue.count, "dead letter"))
-                               : issue_summary(issue, subject.has_ttl);
+  text += is_source && !is_gap && issue.kind != RowIssue::Kind::kDoubt
+              ? fmt::format("has {}", counted_noun(issue.count, "dead letter"))
+              : issue_summary(issue, subject.has_ttl);
   if (!is_source) text += issue_effect(issue, subject.kind == sql::ObjectKind::kSink);
   if (!shows_details) return text;
   if (!issue.reason.empty()) text += "; last reason: " + issue.reason;

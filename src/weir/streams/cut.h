@@ -1,6 +1,6 @@
 // A cut is a point between two transactions of a captured database, as offsets in the topics of its tables. The source stores its
 // last cut in every checkpoint (connect/source_topics.h), in the Kafka transaction of the records. Readers show the tables only
-// at cuts.
+// at cuts. For the tables of Debezium, its transaction topic takes the place of the checkpoints (source/transaction_reader.cc).
 //
 // Format: the string "cut" in the first line of a checkpoint. It needs no JSON escapes, so readers find it without parsing the
 // rest: "NUMBER MARKED TIME", and for each table ";TOPIC ID END[,END...] 0|1 COLUMNS WARNING". WARNING is percent-encoded:
@@ -58,6 +58,7 @@ struct Cut {
   int64_t marked = 0;
   TimestampMs time = kNoTimestamp;  // the newest timestamp of a record in the cut
   std::vector<TableCut> tables;
+  std::optional<Offset> markers = {};  // for Debezium, whose columns are all complete: the offset after the last END marker
 };
 
 using weir::kCheckpointTopicPrefix;

@@ -79,10 +79,16 @@ struct ReaderField {
   bool is_key = false;               // only keys have the field
 };
 
-// The columns that a captured table had when its source was created or refreshed. A later change event must have them too.
+// What a topic of change events had when its source was created or refreshed.
 struct EventColumns {
-  int64_t since_ms = 0;            // a record timestamp
-  std::vector<std::string> names;  // empty if the topic had no event; the source's columns apply then
+  int64_t since_ms = 0;  // a record timestamp
+  // The columns that later events must have too. Empty if the topic had no event; the source's columns apply then.
+  std::vector<std::string> names = {};
+  bool has_keys = false;
+  bool has_envelopes = false;          // if false, an event may be flattened
+  bool awaits_transactions = false;    // transaction metadata would be new
+  std::string transaction_topic = {};  // empty if it did not exist
+  bool needs_all_records = false;      // not stored: the source has no option `start`
 };
 
 // Where a pointer to this is null, keys and values are JSON as in row_record.h.
@@ -98,8 +104,10 @@ struct RecordFormat {
   // The fields that the subjects had at CREATE or REFRESH; either may be null. These are not part of format_text() either.
   std::shared_ptr<const ReaderSchema> value_reader = {};
   std::shared_ptr<const ReaderSchema> key_reader = {};
-  bool follows_versions = false;                   // false for the sources of version 0.3.0, which keep their rows
-  std::optional<EventColumns> event_columns = {};  // kDebezium, if the source checks its events. Not part of format_text()
+  bool follows_versions = false;  // false for the sources of version 0.3.0, which keep their rows
+  // These are not part of format_text() either.
+  std::optional<EventColumns> event_columns = {};     // if the source enforces the checks of change events
+  std::optional<std::string> transaction_topic = {};  // the option of this name
 
   // Without `key_format`, keys are written as in row_record.h. A reader also accepts keys with a registry's prefix if the values
   // use a registry.

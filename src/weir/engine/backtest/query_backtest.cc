@@ -330,7 +330,7 @@ bool reads_changes_of(const streams::PlanNode& plan, const std::string& table) {
 Task<Result<void>> read_backtest_cuts(client::Cluster* cluster, BacktestState* state, streams::PlanPtr plan,
                                       client::Patience patience) {
   for (const streams::SourceDefinition& source : state->sources) {
-    if (!source.checkpoint_topic.empty() && reads_changes_of(*plan, source.name))
+    if (source.checkpoint_topic.starts_with(streams::kCheckpointTopicPrefix) && reads_changes_of(*plan, source.name))
       state->cuts[source.checkpoint_topic].add_table(source, *plan);
   }
   for (auto& [topic, cuts] : state->cuts) {

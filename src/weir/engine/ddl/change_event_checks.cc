@@ -9,35 +9,59 @@
 #include "weir/client/admin.h"
 #include "weir/codec/json.h"
 #include "weir/columnar/json/json_envelope.h"
-#include "weir/sql/binder/statement/derived_columns.h"
+#include "weir/streams/decode/debezium_json.h"
+#include "weir/streams/decode/json_members.h"
+#include "weir/streams/decode/schema_columns.h"
 
 namespace weir::engine {
+namespace {
 
-void note_event_columns(const sql::ResolveRequest& request, std::string_view newest_event, TimestampMs now,
-                        sql::ResolvedRelation& relation) {
-  std::optional<streams::EventColumns> old;
-  if (request.previous != nullptr && !request.previous->relations.empty() &&
-      request.previous->relations.front().name == relation.name)
-    old = sql::event_columns_of(request.previous->relations.front());
-  streams::EventColumns columns{now, {}};
-  const Result<codec::JsonValue> event = codec::parse_json(columnar::unwrap_json(newest_event, {}));
-  const codec::JsonValue* row = event ? event->field("after") : nullptr;
+// From the latest schema of a subject, or else from the newest record. Nullopt if the topic has no change events.
+std::optional<streams::EventColumns> newest_event_columns(const sql::ResolveRequest& request, const sql::TopicSchemas& schemas) {
+  streams::EventColumns columns;
+  if (request.format->value.kind != streams::FormatKind::kDebezium) {
+    if (schemas.value.latest == nullptr) return std::nullopt;
+    const auto derived = streams::columns_of_schema(*schemas.value.latest, request.format->value.message, "", true, nullptr);
+    if (!derived || !derived->is_change_event) return std::nullopt;
+    for (const streams::SchemaColumn& column : derived->columns) columns.names.push_back(column.field.column);
+  }
+  const std::string_view event = columnar::unwrap_json(schemas.event_value, {});
+  columns.has_keys = !schemas.event_key.empty();
+  columns.has_envelopes = streams::is_event_envelope(event);
+  columns.awaits_transactions = !request.is_refresh && streams::json_member(event, "transaction").empty();
+  std::string_view row = columns.has_envelopes ? streams::json_member(event, "after") : event;
   // A deletion may have only the key, but REFRESH must still end the check of a dropped column.
-  if (event && request.is_refresh && (row == nullptr || row->is_null())) row = event->field("before");
-  for (size_t i = 0; row != nullptr && i < row->fields.size(); ++i) columns.names.push_back(row->fields[i].name);
-  // Only REFRESH accepts that a column is missing. One that finds the same columns changes nothing.
-  if (old && (!request.is_refresh || old->names == columns.names)) columns = *old;
-  sql::set_event_columns(columns, relation);
+  if (request.is_refresh && row.empty()) row = streams::json_member(event, "before");
+  const Result<codec::JsonValue> parsed = codec::parse_json(row);
+  for (size_t i = 0; parsed && i < parsed->fields.size(); ++i) columns.names.push_back(parsed->fields[i].name);
+  return columns;
 }
 
-Task<void> add_change_topic_warnings(client::Cluster* cluster, std::string topic, sql::ResolvedRelation* relation,
-                                     client::Patience patience) {
+}  // namespace
+
+Task<void> note_change_events(EngineContext* context, const sql::ResolveRequest* request, const sql::TopicSchemas* schemas,
+                              sql::ResolvedRelation* relation, client::Patience patience) {
+  std::optional<streams::EventColumns> found = newest_event_columns(*request, *schemas);
+  if (!found) co_return;
+  streams::EventColumns& columns = *found;
+  columns.since_ms = context->env.clock.wall_ms();
+  std::optional<streams::EventColumns> old;
+  if (request->previous != nullptr && !request->previous->relations.empty() &&
+      request->previous->relations.front().name == relation->name)
+    old = sql::event_columns_of(request->previous->relations.front());
+  // Only REFRESH accepts that a column is missing. One that finds the same columns changes nothing.
+  if (old && (!request->is_refresh || old->names == columns.names)) {
+    columns.since_ms = old->since_ms;
+    columns.names = old->names;
+  }
+  const std::string& topic = request->topics.front();
   std::vector<std::string> names{topic.substr(0, topic.find('.')) + ".transaction"};
-  const auto markers = co_await cluster->refresh(std::move(names), patience);
-  if (markers && !markers->empty())
-    sql::add_column_warning(
-        *relation, fmt::format("topic \"{}\" is not used, so views can show a part of a transaction", markers->front()->name));
-  client::Admin admin(*cluster);
+  const auto markers = co_await context->cluster.refresh(std::move(names), patience);
+  if (!markers && old) columns.transaction_topic = old->transaction_topic;
+  if (markers && !markers->empty() && markers->front()->partitions.size() == 1 && markers->front()->name != topic)
+    columns.transaction_topic = markers->front()->name;
+  sql::set_event_columns(columns, *relation);
+  client::Admin admin(context->cluster);
   const client::Resource resource{client::ResourceType::kTopic, topic};
   const auto configs = co_await admin.describe_configs(resource, patience);
   if (!configs) co_return;
@@ -49,9 +73,11 @@ Task<void> add_change_topic_warnings(client::Cluster* cluster, std::string topic
     co_return;
   sql::add_column_warning(
       *relation,
-      fmt::format("the retention of topic \"{0}\" deletes the events of rows that do not change, so queries and new views "
-                  "will lack those rows. Run: weir config set topic {0} cleanup.policy=compact",
-                  topic));
+      fmt::format(
+          "the retention of topic \"{0}\" will delete the events of rows that do not change; queries and new views "
+          "then fail. Run: weir config set topic {0} {1}",
+          topic,
+          !schemas->event_value.empty() && !columns.has_keys ? "retention.ms=-1 retention.bytes=-1" : "cleanup.policy=compact"));
 }
 
 }  // namespace weir::engine

@@ -120,7 +120,7 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
       .has_read = !status.frontier.positions.empty(),
       .watermark = status.frontier.watermark};
   for (const streams::RowIssue& issue : status.issues) {
-    if (!issue.view.empty()) continue;
+    if (!issue.view.empty() || issue.kind == streams::RowIssue::Kind::kDoubt) continue;
     facts.has_failed_rows = facts.has_failed_rows || issue.kind == streams::RowIssue::Kind::kFailed;
     facts.has_gap = facts.has_gap || issue.kind == streams::RowIssue::Kind::kInputGap;
     facts.has_omissions = facts.has_omissions || issue.kind != streams::RowIssue::Kind::kSkipped;

@@ -114,9 +114,7 @@ Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql:
   WEIR_CO_TRY(sql::ResolvedRelation relation,
               sql::relation_of_schemas(schemas, format, keeps_columns ? &request->previous->relations.front() : nullptr));
   relation.name = topic;
-  if (format.value.kind == streams::FormatKind::kDebezium)
-    note_event_columns(*request, schemas.event_value, context->env.clock.wall_ms(), relation);
-  if (sql::has_change_events(relation)) co_await add_change_topic_warnings(&context->cluster, topic, &relation, patience);
+  if (sql::has_change_events(relation)) co_await note_change_events(context, request, &schemas, &relation, patience);
   co_return sql::Resolution{{std::move(relation)}};
 }
 
@@ -147,18 +145,17 @@ Task<Result<sql::Resolution>> resolve_fields(EngineContext* context, const sql::
   if (previous != nullptr && previous->name != origin) previous = nullptr;
   WEIR_CO_TRY(sql::ResolvedRelation relation, sql::relation_of_fields(schemas, format, previous, warning));
   relation.name = origin;
-  if (format.value.kind != streams::FormatKind::kDebezium) co_return sql::Resolution{{std::move(relation)}};
-  // Like other sources, this one can be created before its topic, or while the brokers are unavailable.
+  // Like other sources, one of change events can be created before its topic, or while the brokers are unavailable.
   std::vector<std::string> names{topic};
-  const auto existing = co_await context->cluster.refresh(std::move(names), context->patience(kEventTopicTimeMax));
+  Result<std::vector<client::TopicPtr>> existing;
+  if (format.value.kind == streams::FormatKind::kDebezium)
+    existing = co_await context->cluster.refresh(std::move(names), context->patience(kEventTopicTimeMax));
   if (!existing && request->is_refresh) co_return fail(existing.error());
-  std::pair<std::string, std::string> newest;
   if (existing && !existing->empty()) {
     TopicColumns columns(*context);
-    WEIR_CO_TRY(newest, co_await columns.newest_record(topic));
-    co_await add_change_topic_warnings(&context->cluster, topic, &relation, patience);
+    WEIR_CO_TRY(std::tie(schemas.event_key, schemas.event_value), co_await columns.newest_record(topic));
   }
-  note_event_columns(*request, newest.second, context->env.clock.wall_ms(), relation);
+  co_await note_change_events(context, request, &schemas, &relation, context->patience(kEventTopicTimeMax));
   co_return sql::Resolution{{std::move(relation)}};
 }
 

@@ -152,7 +152,11 @@ void QueryRun::warn(const Warning& warning) {
   warning_objects_.push_back(warning);
 }
 
-void QueryRun::warn_of_skipped_records(uint64_t count, std::string_view last) {
+void QueryRun::warn_of_bad_records(uint64_t count, std::string_view last, const std::vector<streams::RowIssue>& issues) {
+  if (const auto doubt = std::ranges::find(issues, streams::RowIssue::Kind::kDoubt, &streams::RowIssue::kind);
+      doubt != issues.end())
+    warn(warning_line(
+        fmt::format("the result may be wrong, because events of {} fail a check: {}", doubt->location, doubt->reason)));
   if (count == 0) return;
   warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}{}", count,
                                 count == 1 ? "record that does not match" : "records that do not match", last,
@@ -296,7 +300,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   if (!ended) co_return ended;
   for (const streams::InputWarning& warning : job.dataflow_status(name).input_warnings)
     warn(warning_line(fmt::format("the result {}{}{}", warning.summary, warning.detail.empty() ? "" : ": ", warning.detail)));
-  warn_of_skipped_records(status.bad_records, status.last_bad_record);
+  warn_of_bad_records(status.bad_records, status.last_bad_record, job.dataflow_status(name).issues);
   co_return Result<void>();
 }
 

@@ -375,7 +375,7 @@ Task<void> QueryService::read_caches(QueryRun* query, std::vector<streams::Sourc
   for (const CachedTable& table : tables) {
     names.push_back(table.name);
     computation.add_snapshot(input_named(*query, table.name), table.rows);
-    query->warn_of_skipped_records(table.bad_records, table.last_bad_record);
+    query->warn_of_bad_records(table.bad_records, table.last_bad_record, table.issues);
   }
   computation.set_plan(with_cached_tables(computation.plan(), names));
   std::erase_if(*sources, [&](const streams::SourceDefinition& source) { return is_among(names, source.name); });

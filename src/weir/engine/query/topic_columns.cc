@@ -61,8 +61,9 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
     progressed_at = executor->now();
     for (const record::Record& record : batch->records) {
       if (!record.value || sample->is_enough()) continue;
-      if (record.key && record.timestamp >= sample->newest_at) {
-        sample->newest = {std::string(as_text(*record.key)), std::string(as_text(*record.value))};
+      const std::string_view key = as_text(record.key.value_or(ByteView()));
+      if (std::pair(!key.empty(), record.timestamp) >= std::pair(!sample->newest.first.empty(), sample->newest_at)) {
+        sample->newest = {std::string(key), std::string(as_text(*record.value))};
         sample->newest_at = record.timestamp;
       }
       sample->bytes += record.value->size();

@@ -31,7 +31,7 @@ class TopicColumns {
   // Records in Avro or Protobuf have the columns of their newest schema. Other records that are not JSON objects have the single
   // column _value.
   Task<Result<streams::SourceDefinition>> find(std::string topic);
-  // The key and the value of the newest record that has both; empty if there is none.
+  // The key and the value of the newest record that has both, or else only a value; empty if there is none.
   Task<Result<std::pair<std::string, std::string>>> newest_record(std::string topic);
   // The fields of the newest JSON objects. Fails if they have not been read by `until`.
   Task<Result<std::vector<columnar::Field>>> json_fields(std::string topic, MonoTime until);

@@ -35,6 +35,7 @@ class CachedUpsert final : public streams::StepMethod {
 CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& source, uint64_t memory_max)
     : context_(context),
       checkpoint_topic_(source.checkpoint_topic),
+      table_(source.topic, source.format),
       readers_(context.env, context.cluster, context.workers.get(), {memory_max, &context.budget}, &context.schemas) {
   using streams::PlanNode;
   readers_.set_for_cache();
@@ -87,14 +88,16 @@ Task<void> CacheJob::run(std::shared_ptr<CacheJob> self) {
 void CacheJob::on_job_published() {
   result_.is_complete = true;
   status_ = job_->status();
-  for (const streams::RowIssue& issue : job_->dataflow_status(view_->name()).issues) {
-    if (issue.kind == streams::RowIssue::Kind::kSkipped) continue;
+  status_.issues = job_->dataflow_status(view_->name()).issues;
+  for (const streams::RowIssue& issue : status_.issues) {
+    if (issue.kind == streams::RowIssue::Kind::kSkipped || issue.kind == streams::RowIssue::Kind::kDoubt) continue;
     has_failed_ = issue.kind != streams::RowIssue::Kind::kInputGap || !loaded_tombstones_;
     stop();
   }
   if (!checkpoint_topic_.empty()) {
     const streams::CutPtr cut = job_->input_progress(view_->name()).cuts[checkpoint_topic_];
     cut_ = cut != nullptr ? cut->number : -1;
+    transaction_ = cut != nullptr && cut->markers ? cut->markers->value() : cut_;
   }
   changes_.notify_all();
 }
@@ -136,7 +139,7 @@ Task<Result<void>> CacheJob::wait_for_epoch(Deadline deadline, runtime::StopToke
 Task<std::optional<int64_t>> CacheJob::last_cut(runtime::StopToken stop) {
   if (cuts_ == nullptr) cuts_ = readers_.cut_reader(checkpoint_topic_);
   cuts_->unsubscribe(changes_);
-  const uint64_t subscription = cuts_->subscribe(changes_);
+  const uint64_t subscription = cuts_->subscribe(changes_, {table_});
   const Deadline deadline = Deadline::at(context_.env.executor.now() + kCacheStallMax);
   while (!cuts_->is_current(subscription)) {
     const Result<void> woken = co_await wait_for_epoch(deadline, stop);

@@ -37,7 +37,8 @@ class CacheJob final : private streams::JobListener {
   const streams::JobStatus& status() const { return status_; }
   // `range` has been read.
   TableState state(const StableRange& range) const;
-  int64_t cut() const { return cut_; }
+  // Equal for the caches of one database if they are at the same transaction.
+  int64_t cut() const { return transaction_; }
   bool has_input_warnings() const;
 
  private:
@@ -48,6 +49,7 @@ class CacheJob final : private streams::JobListener {
 
   EngineContext& context_;
   const std::string checkpoint_topic_;
+  const std::pair<const std::string, streams::RecordFormatPtr> table_;  // for a CutReader
   const MonoTime started_at_ = context_.env.executor.now();
   runtime::StopSource stop_;
   runtime::WaitQueue changes_;
@@ -58,6 +60,7 @@ class CacheJob final : private streams::JobListener {
   streams::View* view_ = nullptr;  // owned by job_
   streams::JobStatus status_;
   int64_t cut_ = -1;
+  int64_t transaction_ = -1;
   std::optional<uint64_t> loaded_tombstones_;
   bool has_failed_ = false;
 };

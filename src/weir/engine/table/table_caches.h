@@ -34,6 +34,7 @@ struct CachedTable {
   std::shared_ptr<const streams::ViewSnapshot> rows;
   uint64_t bad_records = 0;  // as in JobStatus
   std::string last_bad_record = {};
+  std::vector<streams::RowIssue> issues = {};
 };
 
 class TableCaches {

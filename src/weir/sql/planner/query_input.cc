@@ -189,7 +189,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   if (rules().has_tool_queries) mark_primary_key(*object, input.scope);
   set_catalog_types(input.scope, *object);
   input.scope.is_direct_topic = is_topic;
-  input.scope.is_topic_log = is_topic_read && object->key.empty();
+  input.scope.is_topic_log = is_topic_read && plan->inputs.empty();
   return input;
 }
 

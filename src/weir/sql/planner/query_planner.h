@@ -251,5 +251,6 @@ std::string default_column_name(const Expr& expr);
 bool has_aggregate(const Expr& expr);
 bool has_set_returning_call(const Expr& expr);
 std::vector<size_t> first_columns(size_t count);
+PlanPtr except_all(const PlanPtr& left, const PlanPtr& right);
 
 }  // namespace weir::sql

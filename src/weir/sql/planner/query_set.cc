@@ -76,6 +76,8 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
 
 }  // namespace
 
+PlanPtr except_all(const PlanPtr& left, const PlanPtr& right) { return intersect_or_except(left, right, false, true); }
+
 // Each branch is reduced to its visible and outer columns, cast to the common types.
 Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
   std::vector<Query> parts;

@@ -414,6 +414,7 @@ Result<ChangeEventParts> AvroReader::split_event(std::string_view payload) {
       skip(type, 0);
     if (field.name == "before") parts.before = since(rest);
     if (field.name == "after") parts.after = since(rest);
+    if (field.name == "transaction") parts.transaction = since(rest);
   }
   WEIR_CHECK(end());
   return parts;

@@ -27,6 +27,7 @@ struct ChangeEventParts {
   std::string_view op;
   std::string_view before;
   std::string_view after;
+  std::string_view transaction;
 };
 
 // The type that a union has besides null, or `type` itself.

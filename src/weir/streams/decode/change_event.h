@@ -17,6 +17,11 @@ constexpr bool is_partial_row(int64_t weight) { return weight == kPartialRowWeig
 // The weight of a row of NULLs that stands for TRUNCATE.
 inline constexpr int64_t kTruncateWeight = -2;
 
+// A source without a key has a row for each event. This hidden ROW has the row that the event removes, with a further field that
+// is true if it adds none.
+inline constexpr std::string_view kBeforeColumn = "?before?";
+inline constexpr std::string_view kDeletedField = "?deleted?";
+
 // What Debezium writes instead of a large value that an UPDATE did not change.
 inline constexpr std::string_view kUnavailableValue = "__debezium_unavailable_value";
 // Ends the "source" of those events of Weir that have this placeholder. Their rows are transient.

@@ -20,9 +20,17 @@ const codec::JsonValue* connect_fields(const codec::JsonValue& schema, std::stri
   const codec::JsonValue* const fields = schema.field("fields");
   if (fields == nullptr || part.empty()) return fields;
   for (const codec::JsonValue& field : fields->items) {
-    if (connect_attribute(&field, "field") == part) return field.field("fields");
+    if (connect_attribute(&field, "field") == part && field.field("fields") != nullptr) return field.field("fields");
   }
-  return nullptr;
+  return fields;
+}
+
+bool is_event_envelope(std::string_view event) {
+  const auto is_object = [&](std::string_view name) { return json_member(event, name).starts_with('{'); };
+  const std::string_view op = json_member(event, "op");
+  if (is_object("after") || is_object("before")) return !op.empty();
+  // Other events have no row, but still a field for it, or their source.
+  return op.size() == 3 && (is_object("source") || event.contains(R"("before":)"));
 }
 
 FieldEncoding encoding_of_connect_type(const codec::JsonValue& type) {
@@ -45,8 +53,10 @@ Result<void> DebeziumJson::read_schema(std::string_view text, std::string_view p
   schema_text_ = text;
   const codec::JsonValue* const fields = connect_fields(schema, part);
   if (fields == nullptr) return {};
-  for (const codec::JsonValue& field : fields->items)
-    declared_.by_column[row_.find(RowWriter::kNoColumn, connect_attribute(&field, "field"))] = encoding_of_connect_type(field);
+  for (const size_t parent : {RowWriter::kNoColumn, row_.find(RowWriter::kNoColumn, kBeforeColumn)}) {
+    for (const codec::JsonValue& field : fields->items)
+      declared_.by_column[row_.find(parent, connect_attribute(&field, "field"))] = encoding_of_connect_type(field);
+  }
   return {};
 }
 
@@ -70,7 +80,7 @@ Result<std::string_view> DebeziumJson::unwrap(std::string_view data, std::string
   return payload;
 }
 
-Result<ChangeEventParts> DebeziumJson::split_event(std::string_view event) {
+Result<ChangeEventParts> DebeziumJson::split_event(std::string_view event, bool may_be_flattened) {
   ChangeEventParts parts;
   source_ = {};
   JsonMembers members(event);
@@ -80,13 +90,19 @@ Result<ChangeEventParts> DebeziumJson::split_event(std::string_view event) {
     if (members.name() == "before") parts.before = value;
     if (members.name() == "after") parts.after = value;
     if (members.name() == "source") source_ = value;
+    if (members.name() == "transaction") parts.transaction = value;
     if (members.name() == "source" && value.contains(R"("connector":"weir")")) {
       encodings_ = &plain_;
       lacks_toast_ = value.substr(0, value.size() - 1).ends_with(kUnavailableToastField);
     }
   }
   if (!members.is_complete()) return schema::invalid("the record is not a JSON object");
-  return parts;
+  is_flattened_ = may_be_flattened && !is_event_envelope(event);
+  if (!is_flattened_) return parts;
+  const std::string_view op = trim(json_member(event, "__op"), "\"");
+  const bool is_deleted = trim(json_member(event, "__deleted"), "\"") == "true" || op == "d";
+  if (is_deleted) return ChangeEventParts{.op = "d", .before = event, .after = {}, .transaction = {}};
+  return ChangeEventParts{.op = op.empty() ? "c" : op, .before = {}, .after = event, .transaction = {}};
 }
 
 }  // namespace weir::streams

@@ -31,7 +31,7 @@ class FormatDecoder final : public RowDecoder {
         format_(*source.format),
         schemas_(schemas),
         row_(source, columns),
-        event_check_(source, row_),
+        event_check_(source_, row_),
         json_(source.schema, source.declared, source.time_unit, std::move(columns), record_layout(source)),
         value_{
             format_.value, value_columns(source), false, DebeziumJson(row_), {format_.csv, row_, value_columns(source), false}},
@@ -41,14 +41,15 @@ class FormatDecoder final : public RowDecoder {
              DebeziumJson(row_),
              {format_.csv, row_, key_columns(source), true}},
         reads_keys_(format_.key || !source.key.empty()),
-        accepts_key_prefix_(may_have_key_prefix(source)) {}
+        accepts_key_prefix_(may_have_key_prefix(source)),
+        before_column_(format_.event_columns ? row_.find(RowWriter::kNoColumn, kBeforeColumn) : RowWriter::kNoColumn) {}
 
   size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
-    return into.add_each(
+    const size_t count = into.add_each(
         records, [&](const record::Record& record, columnar::BatchBuilder& rows, std::vector<columnar::FieldError>& errors) {
           rows_ = &rows;
           errors_ = &errors;
-          timestamp_ms_ = record.timestamp;
+          record_ = &record;
           weight_ = record.value ? 1 : -1;
           row_.begin(rows, errors);
           Result<void> done = read(record);
@@ -60,6 +61,8 @@ class FormatDecoder final : public RowDecoder {
           if (row_.batch_bytes() >= kDecodedBatchBytesMax) into.end_batch();
           return done;
         });
+    if (const auto doubt = event_check_.take_doubt()) into.set_doubt(*doubt);
+    return count;
   }
 
  private:
@@ -214,7 +217,8 @@ class FormatDecoder final : public RowDecoder {
       weight_ = -1;
       return {};
     }
-    WEIR_TRY(const ChangeEventParts event, value_.debezium.split_event(payload));
+    const bool may_be_flattened = declared == nullptr && format_.event_columns && !format_.event_columns->has_envelopes;
+    WEIR_TRY(const ChangeEventParts event, value_.debezium.split_event(payload, may_be_flattened));
     return read_event(event, nullptr, declared != nullptr ? *declared : value_.debezium.encodings());
   }
 
@@ -227,6 +231,9 @@ class FormatDecoder final : public RowDecoder {
     const bool is_transient = avro == nullptr && value_.debezium.is_transient();
     // In the other events of Weir, such a string is a value.
     if (avro != nullptr || !value_.debezium.is_plain() || is_transient) row_.expect_placeholders();
+    WEIR_CHECK(event_check_.check_transaction(event, record_->timestamp));
+    if (before_column_ != RowWriter::kNoColumn) WEIR_CHECK(read_removed_row(event, encodings));
+    if (before_column_ != RowWriter::kNoColumn && event.op == "d") return {};
     if (event.op == "t" || event.op == "m") {  // "m" is a message, which changes no row
       weight_ = event.op == "t" ? kTruncateWeight : 0;
       return {};
@@ -239,7 +246,7 @@ class FormatDecoder final : public RowDecoder {
     if ((event.op != "c" && event.op != "u" && event.op != "r") || event.after.empty())
       return schema::invalid(R"(the record is not a Debezium change event: it lacks a valid "op" or "after")");
     WEIR_CHECK(read_row(event.after));
-    if (avro == nullptr) event_check_.check(value_.debezium, event.after, timestamp_ms_);
+    event_check_.check(event.after, value_.debezium, avro, record_->timestamp);
     if (row_.unavailable().empty()) return {};
     const std::vector<size_t> unavailable = row_.unavailable();
     row_.restrict_to(unavailable);
@@ -248,13 +255,29 @@ class FormatDecoder final : public RowDecoder {
     for (const size_t column : unavailable) {
       if (!row_.is_wanted(column) || row_.is_set(column)) continue;
       const std::string marker = unavailable_marker(row_.field(column).type.kind);
-      if (marker.empty()) {
+      if (marker.empty() || source_.key.empty()) {
         row_.reject(column, kUnavailableValue);
         continue;
       }
       row_.open(column).add_text(marker);
       weight_ = is_transient ? kTransientRowWeight : kPartialRowWeight;
     }
+    return {};
+  }
+
+  // For a source without a key.
+  Result<void> read_removed_row(const ChangeEventParts& event, const FieldEncodings& encodings) {
+    if (record_->key) return schema::invalid("the record has a key, so the source needs a PRIMARY KEY");
+    if (event.op == "t")
+      return schema::invalid("TRUNCATE needs a primary key; replace the source with one whose start is after this event");
+    if (event.op != "u" && event.op != "d") return {};
+    if (event.before.empty())
+      return schema::invalid("the event lacks the previous row, which a table without a key needs; set REPLICA IDENTITY FULL");
+    WEIR_CHECK(row_.set_fields(before_column_, event.before, encodings));
+    row_.set_present(before_column_);
+    if (event.op == "u") return {};
+    row_.set_json(row_.find(before_column_, kDeletedField), "true", {});
+    event_check_.check(event.before, value_.debezium, nullptr, record_->timestamp);
     return {};
   }
 
@@ -268,13 +291,14 @@ class FormatDecoder final : public RowDecoder {
   Part key_;
   const bool reads_keys_;
   const bool accepts_key_prefix_;
+  const size_t before_column_;  // see kBeforeColumn
   const FieldEncodings plain_ = {};
 
   // The current record.
   columnar::BatchBuilder* rows_ = nullptr;
   std::vector<columnar::FieldError>* errors_ = nullptr;
   int64_t weight_ = 1;
-  int64_t timestamp_ms_ = 0;
+  const record::Record* record_ = nullptr;
 };
 
 }  // namespace
@@ -302,9 +326,9 @@ std::vector<size_t> value_columns(const SourceDefinition& source) {
 }
 
 bool may_read_change_events(const SourceDefinition& source) {
-  if (source.format == nullptr || source.key.empty()) return false;
+  if (source.format == nullptr) return false;
   const FormatKind kind = source.format->value.kind;
-  return kind == FormatKind::kDebezium || kind == FormatKind::kAvro || kind == FormatKind::kRegistry;
+  return kind == FormatKind::kDebezium || (!source.key.empty() && (kind == FormatKind::kAvro || kind == FormatKind::kRegistry));
 }
 
 bool may_have_key_prefix(const SourceDefinition& source) {

@@ -59,4 +59,12 @@ class JsonMembers {
   bool is_complete_ = false;
 };
 
+// The text of a member of `object`; empty if it is absent or null.
+inline std::string_view json_member(std::string_view object, std::string_view name) {
+  for (JsonMembers members(object); members.next();) {
+    if (members.name() == name && members.value() != "null") return members.value();
+  }
+  return {};
+}
+
 }  // namespace weir::streams

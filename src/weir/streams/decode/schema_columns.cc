@@ -257,6 +257,7 @@ SchemaColumns columns_of_connect_record(std::string_view record, std::string_vie
   SchemaColumns result{.columns = {}, .is_change_event = true};
   for (size_t i = 0; fields != nullptr && i < fields->items.size(); ++i) {
     const codec::JsonValue& field = fields->items[i];
+    if (connect_attribute(&field, "field") == "__deleted") continue;  // of a flattened event
     result.columns.push_back({{std::string(connect_attribute(&field, "field")), {}, {}}, sql_type_of_connect(field)});
   }
   return with_lowercase_names(std::move(result));

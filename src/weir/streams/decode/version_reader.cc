@@ -59,6 +59,10 @@ VersionReader::VersionReader(const SourceDefinition& source, bool is_key, const 
   const schema::AvroField* const event_row = is_key || source.key.empty() ? nullptr : change_event_row(*schema.avro());
   reads_events_ = event_row != nullptr;
   if (!reads_branches()) only_ = &reader_of(reads_events_ ? without_null_branch(avro_, event_row->type) : avro_.root);
+  if (!reads_events_) return;
+  for (const FieldColumn& one : columns_.of(without_null_branch(avro_, event_row->type), RowWriter::kNoColumn)) {
+    if (one.field != kUnmatched) event_fields_.insert(one.column);
+  }
 }
 
 // A single column that names no field takes the whole value.

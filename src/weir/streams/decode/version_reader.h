@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -28,6 +29,8 @@ class VersionReader {
 
   bool reads_events() const { return reads_events_; }
   Result<ChangeEventParts> split_event(std::string_view data) { return only_->avro->split_event(data); }
+  // Whether the rows of those events have the field of a column.
+  bool has_field(size_t column) const { return event_fields_.contains(column); }
   // `data` follows the schema ID, or is a row of a change event.
   Result<void> read(std::string_view data);
 
@@ -57,6 +60,7 @@ class VersionReader {
   schema::AvroSchema avro_;  // these two have the reader's names and defaults
   schema::ProtoFile proto_;
   bool reads_events_ = false;
+  std::set<size_t> event_fields_;
   std::optional<uint32_t> named_;  // the message of the option `message`
   std::map<uint32_t, TypeReader> types_;
   TypeReader* only_ = nullptr;  // null if the data names its type

@@ -1,5 +1,6 @@
 #include "weir/streams/job/dataflow_issues.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "weir/base/endian.h"
@@ -22,6 +23,7 @@ std::string_view issue_key(RowIssue::Kind kind) {
     case RowIssue::Kind::kLate: return "late";
     case RowIssue::Kind::kFailed: return "failed";
     case RowIssue::Kind::kInputGap: return "gap";
+    case RowIssue::Kind::kDoubt: return "doubt";
     case RowIssue::Kind::kOutputGap: break;  // see OutputNotes
   }
   return {};
@@ -45,7 +47,7 @@ RowIssue DataflowIssues::stored(RowIssue::Kind kind, bool is_held) const {
 
 void DataflowIssues::add(const RowIssue& more) {
   if (more.count == 0) return;
-  const bool is_held = is_held_ && more.kind != RowIssue::Kind::kInputGap;
+  const bool is_held = is_held_ && more.kind != RowIssue::Kind::kInputGap && more.kind != RowIssue::Kind::kDoubt;
   const RowIssue before = stored(more.kind, is_held);
   const int64_t count = before.count + more.count;
   if (count == 0 || (count < 0 && !is_held)) {
@@ -85,6 +87,17 @@ void DataflowIssues::add_skipped(const RowIssue& skipped) {
   skipped_.count += skipped.count;
   skipped_.reason = skipped.reason;
   skipped_.location = skipped.location;
+}
+
+void DataflowIssues::set_doubt(const SourceDefinition& source, SourceBatch::Doubt doubt, std::span<const size_t> columns) {
+  std::string reason(doubt.column == SourceBatch::kWholeValue ? doubt.reason : "");
+  if (std::ranges::binary_search(columns, doubt.column))
+    reason.append("field ").append(source.schema->fields[doubt.column].name).append(": ").append(doubt.reason);
+  const std::string location = "topic \"" + source.topic + '"';
+  const RowIssue old = stored(RowIssue::Kind::kDoubt);
+  if (old.reason == reason || (old.count > 0 && old.location != location)) return;
+  table_.erase(issue_key(old.kind));
+  add({old.kind, reason.empty() ? 0 : 1, reason, location});
 }
 
 void DataflowIssues::publish(const DroppedRowCounts& dropped, std::string late_location, std::string untimed_location,
@@ -136,8 +149,8 @@ std::vector<EditOffset> DataflowIssues::edit_offsets() const {
 
 std::vector<RowIssue> DataflowIssues::all() const {
   std::vector<RowIssue> issues;
-  for (const RowIssue::Kind kind :
-       {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed, RowIssue::Kind::kInputGap}) {
+  for (const RowIssue::Kind kind : {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed,
+                                    RowIssue::Kind::kInputGap, RowIssue::Kind::kDoubt}) {
     RowIssue issue = stored(kind);
     if (kind == RowIssue::Kind::kSkipped) issue.unreadable_keys = count_unreadable_keys(table_);
     if (issue.count > 0) issues.push_back(std::move(issue));

@@ -12,6 +12,7 @@
 
 #include "weir/streams/dropped_rows.h"
 #include "weir/streams/job/dataflow_status.h"
+#include "weir/streams/source/source_batch.h"
 #include "weir/streams/state/table.h"
 
 namespace weir::streams {
@@ -26,6 +27,8 @@ class DataflowIssues {
 
   // Adds records that were skipped in the current epoch.
   void add_skipped(const RowIssue& skipped);
+  // Takes effect at once. Replaces the doubt about `source`, of which the dataflow reads `columns`.
+  void set_doubt(const SourceDefinition& source, SourceBatch::Doubt doubt, std::span<const size_t> columns);
   // Whether any count in `dropped` has increased, in which case publish() needs the locations.
   bool has_new_issues(const DroppedRowCounts& dropped) const {
     return dropped.late.count > last_late_count_ || dropped.untimed.count > last_untimed_count_ ||

@@ -22,6 +22,7 @@ struct RowIssue {
     // These count gaps instead of rows.
     kInputGap,   // reading continued at another position, because a topic lost records or was replaced
     kOutputGap,  // the topic of a sink lost acknowledged records
+    kDoubt,      // the newest change event fails a check that its source does not enforce; the count is 1
   };
   Kind kind = Kind::kSkipped;
   int64_t count = 0;

@@ -65,6 +65,7 @@ Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBat
     RowIssue skipped;
     Batch rows = from->rows_for(*batch, reader.columns, skipped);
     progress_->issues(reader.dataflow).add_skipped(skipped);
+    if (batch->doubt) progress_->issues(reader.dataflow).set_doubt(from->definition(), *batch->doubt, reader.columns);
     if (!reader.takes_dead_letters && !from->definition().key.empty()) {
       track_unreadable_keys(from->definition(), batch->rows, from->skipped_rows(*batch, reader.columns),
                             progress_->issues(reader.dataflow).table());

@@ -52,7 +52,8 @@ class ChunkPart {
 
   // Unreadable records are counted with the last of them.
   SourceBatch part_of(const SourceBatch& batch, const std::vector<uint32_t>& kept) const {
-    SourceBatch part{.rows = pick(batch.rows, kept), .unreadable_at = kept_before(kept, batch.unreadable_at)};
+    SourceBatch part{
+        .rows = pick(batch.rows, kept), .unreadable_at = kept_before(kept, batch.unreadable_at), .doubt = batch.doubt};
     if (batch.unreadable.record && has(*batch.unreadable.record)) part.unreadable = batch.unreadable;
     for (const SourceBatch::BadField& field : batch.bad_fields) {
       if (std::ranges::binary_search(kept, field.row))

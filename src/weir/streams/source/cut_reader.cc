@@ -13,8 +13,8 @@ CutReader::CutReader(client::Cluster& cluster, std::string topic, std::optional<
       consumer_(cluster, {.read_committed = true, .keeps_to_its_log = true, .passes_gaps = true}),
       history_(std::move(history)) {}
 
-uint64_t CutReader::subscribe(runtime::WaitQueue& wakeups) {
-  subscribers_.push_back(&wakeups);
+uint64_t CutReader::subscribe(runtime::WaitQueue& wakeups, Tables tables) {
+  subscribers_.emplace_back(&wakeups, std::move(tables));
   consumer_.interrupt();
   return ++subscriptions_;
 }
@@ -24,7 +24,7 @@ void CutReader::end_if_unused() {
 }
 
 void CutReader::notify() {
-  for (runtime::WaitQueue* const subscriber : subscribers_) subscriber->notify_all();
+  for (const auto& [wakeups, tables] : subscribers_) wakeups->notify_all();
 }
 
 void CutReader::set_current(uint64_t subscription) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "weir/client/consumer.h"
 #include "weir/streams/cut.h"
 #include "weir/streams/job/input_progress.h"
+#include "weir/streams/record_format.h"
 
 namespace weir::streams {
 
@@ -24,15 +26,19 @@ class CutReader {
     std::vector<std::string> topics = {};
   };
   CutReader(client::Cluster& cluster, std::string topic, std::optional<History> history = {});
+  virtual ~CutReader() = default;
 
   // Returns when the last subscriber has left.
   runtime::Task<void> run();
   bool has_ended() const { return stop_.stop_requested(); }
 
-  // `wakeups` is notified of every change. Returns the argument for is_current().
-  uint64_t subscribe(runtime::WaitQueue& wakeups);
+  using Tables = std::map<std::string, RecordFormatPtr>;  // by topic
+  // `wakeups` is notified of every change. Only Debezium needs `tables`. Returns the argument for is_current().
+  uint64_t subscribe(runtime::WaitQueue& wakeups, Tables tables);
   // Wakes nothing, like TopicReader::remove(). Call end_if_unused() afterwards.
-  void unsubscribe(runtime::WaitQueue& wakeups) { std::erase(subscribers_, &wakeups); }
+  void unsubscribe(runtime::WaitQueue& wakeups) {
+    std::erase_if(subscribers_, [&](const auto& one) { return one.first == &wakeups; });
+  }
   void end_if_unused();
   // Whether all checkpoints that any reader could have seen before the subscription have been read.
   bool is_current(uint64_t subscription) const { return subscription <= current_for_; }
@@ -45,9 +51,11 @@ class CutReader {
   // The last cut of each second, and the marked ones. The subscriber removes those that it has passed.
   std::deque<CutPtr>& listed() { return listed_; }
   const std::optional<Error>& error() const { return error_; }
+  // Whether the rest of a transaction has been missing for some seconds.
+  bool is_stalled() const { return is_stalled_; }
 
- private:
-  runtime::Task<Result<void>> follow();
+ protected:
+  virtual runtime::Task<Result<void>> follow();
   runtime::Task<Result<Offset>> stable_end();
   runtime::Task<Result<void>> read_until(Offset end);
   runtime::Task<Result<void>> read_batch(Deadline deadline);
@@ -58,10 +66,11 @@ class CutReader {
   client::Cluster& cluster_;
   std::string topic_;
   client::Consumer consumer_;
-  std::vector<runtime::WaitQueue*> subscribers_;
+  std::vector<std::pair<runtime::WaitQueue*, Tables>> subscribers_;
   uint64_t subscriptions_ = 0;
   uint64_t current_for_ = 0;
   bool has_checkpoint_ = false;
+  bool is_stalled_ = false;
   CutPtr last_;
   CutPtr last_marked_;
   std::optional<History> history_;
@@ -69,5 +78,9 @@ class CutReader {
   std::optional<Error> error_;
   runtime::StopSource stop_;
 };
+
+class SchemaRegistries;
+// `topic` has checkpoints, or Debezium's transaction markers. `schemas` may be null.
+std::shared_ptr<CutReader> make_cut_reader(client::Cluster& cluster, const std::string& topic, SchemaRegistries* schemas);
 
 }  // namespace weir::streams

@@ -25,14 +25,17 @@ CutTracker::~CutTracker() {
 void CutTracker::start(bool is_at_cut, std::optional<CutReader::History> history) {
   is_at_cut_ = is_at_cut && has_positions();
   advanced_at_ = context_.now();
-  if (history) {
+  if (history && name_.starts_with(kCheckpointTopicPrefix)) {
     for (const Table& table : tables_) history->topics.push_back(context_.feed.scan(table.topic).topic);
     reader_ = std::make_shared<CutReader>(context_.readers.cluster(), name_, std::move(history));
     context_.tasks.spawn([](std::shared_ptr<CutReader> own) -> runtime::Task<void> { co_await own->run(); }, reader_);
   } else {
     reader_ = context_.readers.cut_reader(name_);
   }
-  subscription_ = reader_->subscribe(context_.feed.wakeups());
+  CutReader::Tables tables;
+  for (const Table& table : tables_)
+    tables.emplace(context_.feed.scan(table.topic).topic, context_.feed.decodings(table.topic).front().definition->format);
+  subscription_ = reader_->subscribe(context_.feed.wakeups(), std::move(tables));
 }
 
 bool CutTracker::has_positions() const {
@@ -69,7 +72,7 @@ std::optional<InputWarning> CutTracker::obstacle_in(const Cut& cut) const {
         return InputWarning{"depends on a table whose snapshot is not complete", definition.name};
       for (const size_t column : source.columns) {
         const columnar::Field& field = definition.schema->fields[column];
-        if (found->is_complete(field)) continue;
+        if (cut.markers || found->is_complete(field)) continue;
         return InputWarning{"depends on a column that is being copied, or has changed in the database",
                             fmt::format("\"{}\" of {}", field.name, definition.name)};
       }
@@ -169,6 +172,9 @@ const EndOffsets* CutTracker::limit(size_t topic) const {
 
 void CutTracker::add_warnings(size_t topic, std::vector<InputWarning>& warnings) const {
   if (obstacle_) add_input_warning(warnings, *obstacle_);
+  if (reader_ != nullptr && reader_->is_stalled())
+    add_input_warning(warnings, {"waits for the rest of a transaction",
+                                 fmt::format("check Debezium and topic \"{}\", or set transaction_topic = ''", name_)});
   const TableCut* const table = target_ != nullptr ? find(*target_, topic) : nullptr;
   if (table != nullptr && table->has_all_rows && !table->warning.empty())
     add_input_warning(warnings, {"depends on a table whose schema has changed", table->warning});

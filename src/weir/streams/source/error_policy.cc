@@ -44,8 +44,11 @@ bool has_error_action(const SourceDefinition& source, ErrorPolicy::Action action
 
 std::string error_policy_text(const SourceDefinition& source) {
   std::string late = source.late_topic.empty() ? "" : "\nlate records of " + source.name;
-  if (source.format != nullptr && source.format->event_columns)
-    late += fmt::format("\nchecks since {}", source.format->event_columns->since_ms);
+  if (source.format != nullptr && source.format->event_columns) {
+    const EventColumns& events = *source.format->event_columns;
+    late += fmt::format("\nchecks since {} {} {} {} {} {}", events.since_ms, events.has_envelopes, events.awaits_transactions,
+                        events.needs_all_records, source.format->transaction_topic.has_value(), source.checkpoint_topic);
+  }
   if (source.on_error == nullptr) return late;
   if (source.on_error->action == ErrorPolicy::Action::kStop)
     return late + "\nstops except " + skip_offsets_text(source.on_error->skipped);

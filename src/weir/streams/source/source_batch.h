@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -34,6 +35,10 @@ struct SourceBatch {
     RecordPosition position;
     std::string reason;
   };
+  struct Doubt {  // a check that a change event fails, although it is read (decode/event_check.h)
+    size_t column = kWholeValue;
+    std::string_view reason;  // a literal; empty if it fails none
+  };
   columnar::Batch rows;
   std::vector<BadField> bad_fields;  // ordered by row
   DroppedRows unreadable;            // records that produced no row
@@ -41,6 +46,7 @@ struct SourceBatch {
   // Only for a source with an ErrorPolicy.
   std::vector<BadRecord> bad_records;  // unreadable or with a bad field; ordered by partition and offset
   columnar::Batch dead_letters;        // see dead_letters_of()
+  std::optional<Doubt> doubt = {};     // of the last change event
 };
 
 class SourceBatchBuilder {
@@ -74,6 +80,7 @@ class SourceBatchBuilder {
 
   // Called by `decode` for a record that is not what its value or tombstone suggests. With 0, it appends nothing.
   void set_weight(int64_t weight) { weight_ = weight; }
+  void set_doubt(SourceBatch::Doubt doubt) { next_.doubt = doubt; }
 
   uint32_t rows() const { return rows_.rows(); }
   bool is_full() const { return is_ended_ || rows_.is_full(); }

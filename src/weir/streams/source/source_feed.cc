@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/prefetch.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/chunk_split.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/topic_bounds.h"
@@ -37,6 +38,8 @@ SourceFeed::SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition
     }
     if (!source.checkpoint_topic.empty() && !source.range.partition && !source.range.end)
       topic.scan.checkpoint_topic = source.checkpoint_topic;
+    if (source.format != nullptr && source.format->event_columns.value_or(EventColumns()).needs_all_records)
+      topic.scan.needs_all_records = true;
     topic.sources.push_back(read.source);
     topic.subscription.sources.push_back({&source, decoding_text(source), read.columns});
     topic.scan.waits_if_missing = topic.scan.waits_if_missing && !source.fails_on_missing_topic;
@@ -82,7 +85,7 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
 void SourceFeed::set_first_offsets(const std::string& name, Uuid id, const std::vector<int64_t>& offsets) {
   for (const std::unique_ptr<Topic>& topic : topics_) {
     const bool is_same_topic = topic->scan.topic == name && (topic->scan.id.is_zero() || topic->scan.id == id);
-    if (!is_same_topic || topic->has_start || !topic->scan.reads_all_records()) continue;
+    if (!is_same_topic || topic->has_start || !topic->scan.reads_all_records() || topic->scan.needs_all_records) continue;
     topic->is_at_first_offsets = topic->partitions.empty();
     // A partition after the last stored one was added later, or no longer exists.
     const int32_t last = topic->partitions.empty() ? INT32_MAX : topic->partitions.rbegin()->first.value();

@@ -33,6 +33,7 @@ struct TopicScan {
   ScanRange range = {};
   bool waits_if_missing = true;
   std::string checkpoint_topic = {};  // if set, a cut (cut.h) decides where the scan ends
+  bool needs_all_records = false;     // the beginning of a partition is offset 0, even if that has been deleted
 
   bool reads_all_records() const {
     return !range.partition && !range.offset && !range.end && !range.since_ms && !range.stops_at_log_end &&

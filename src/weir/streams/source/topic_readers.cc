@@ -102,7 +102,7 @@ std::shared_ptr<CutReader> TopicReaders::cut_reader(const std::string& topic) {
   std::erase_if(cut_readers_, [](const auto& one) { return one.second.expired(); });
   std::shared_ptr<CutReader> reader = cut_readers_[topic].lock();
   if (reader != nullptr && !reader->has_ended()) return reader;
-  cut_readers_[topic] = reader = std::make_shared<CutReader>(cluster_, topic);
+  cut_readers_[topic] = reader = make_cut_reader(cluster_, topic, schemas_);
   tasks_.spawn([](std::shared_ptr<CutReader> own) -> Task<void> { co_await own->run(); }, reader);
   return reader;
 }

@@ -11,6 +11,9 @@
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/optimizer/steps.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/query_planner.h"
+#include "weir/streams/decode/change_event.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/row_record.h"
 
@@ -23,8 +26,9 @@ Result<ResolutionPtr> find_declared_fields(const StatementContext& context, Span
   streams::RecordFormat format = *source.format;
   format.follows_versions = context.catalog.rules().follows_schemas;
   ResolutionPtr resolution;
-  const bool checks_events = format.value.kind == FormatKind::kDebezium && context.catalog.rules().checks_change_events;
-  if ((format.uses_registry() || checks_events) && context.catalog.resolutions() != nullptr) {
+  const bool is_debezium = format.value.kind == FormatKind::kDebezium;
+  const bool checks_events = context.catalog.rules().checks_change_events && (is_debezium || !source.is_table);
+  if ((format.uses_registry() || (checks_events && is_debezium)) && context.catalog.resolutions() != nullptr) {
     ResolveRequest request{ResolveRequest::Kind::kFields, source.name, at, {source.topic}, source.format};
     WEIR_TRY(resolution, resolved(context, std::move(request)));
   }
@@ -67,7 +71,9 @@ Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourc
   if (statement.key.empty()) {
     for (const std::string& name : relation->key) statement.key.push_back({name, at});
   }
-  if (statement.key.empty() && has_change_events(*relation))
+  const bool is_keyless =
+      format->value.kind == FormatKind::kDebezium && complete.event_columns && !complete.event_columns->has_keys;
+  if (statement.key.empty() && has_change_events(*relation) && !is_keyless)
     return text.error_at(at, SqlState::kInvalidTableDefinition, "the topic holds change events, but its keys have no schema",
                          "add (PRIMARY KEY (column, ...)) before WITH");
   WEIR_TRY(source.format, format_for_relation(*relation, std::move(complete)));
@@ -110,7 +116,7 @@ Result<void> check_source_format(const SourceText& text, const std::vector<Optio
   };
   const streams::DataFormat& value = source.format->value;
   const streams::DataFormat key = source.format->key_or_default();
-  if (value.kind == FormatKind::kDebezium && source.key.empty())
+  if (value.kind == FormatKind::kDebezium && source.key.empty() && !source.schema->find(streams::kBeforeColumn))
     return reject("format", "format debezium requires a primary key", "add PRIMARY KEY (column, ...) to the column list");
   if (value.kind == FormatKind::kText && streams::value_columns(source).size() != 1)
     return reject("format", "format text requires exactly one column besides the key",
@@ -140,6 +146,55 @@ void set_source_plan(const streams::SourceDefinition& source, bool has_watermark
   latest->key = object.key = source.key;
   latest->inputs = {object.plan};
   object.plan = std::move(latest);
+}
+
+Result<bool> bind_change_events(const SourceText& text, CreateSourceStatement& statement, bool has_watermark,
+                                streams::SourceDefinition& source) {
+  if (source.format == nullptr) return false;
+  const auto format = std::make_shared<streams::RecordFormat>(*source.format);
+  source.format = format;
+  std::optional<streams::EventColumns>& events = format->event_columns;
+  // Without a key, the envelope of a registry's schema is a record like any other.
+  if (statement.key.empty() && format->value.kind != streams::FormatKind::kDebezium) events.reset();
+  if (!events && format->transaction_topic)
+    return text.error_at(find_option(statement.options, "transaction_topic")->name.at, SqlState::kInvalidParameterValue,
+                         "parameter \"transaction_topic\" requires Debezium's change events",
+                         "use format = 'debezium', or a primary key and a subject whose schema describes change events");
+  if (!events) return false;
+  source.checkpoint_topic = format->transaction_topic.value_or(events->transaction_topic);
+  if (source.checkpoint_topic == source.topic)
+    return text.error_at(statement.options_at, SqlState::kInvalidParameterValue, "transaction_topic must differ from topic");
+  events->needs_all_records = find_option(statement.options, "start") == nullptr;
+  if (!statement.key.empty() || events->has_keys) return false;
+  const auto is_plain = [](const ColumnDeclaration& column) { return column.computed == nullptr && column.fields.empty(); };
+  if (has_watermark || !std::ranges::all_of(statement.columns, is_plain))
+    return text.error_at(statement.name.at, SqlState::kFeatureNotSupported,
+                         "change events without a primary key cannot have a watermark, ROW columns or computed columns");
+  ColumnDeclaration before{
+      .name = {std::string(streams::kBeforeColumn), statement.name.at}, .type = {}, .fields = statement.columns};
+  before.fields.push_back({.name = {std::string(streams::kDeletedField), statement.name.at}, .type = {.name = "boolean"}});
+  statement.columns.push_back(std::move(before));
+  return true;
+}
+
+void set_keyless_plan(size_t columns, Object& object) {
+  const columnar::Schema& schema = *object.plan->schema;
+  std::vector<std::string> names = names_of_fields(schema);
+  names.resize(columns);
+  const auto rows = [&](size_t first, std::string_view test, size_t tested) {
+    std::vector<ExpressionPtr> values;
+    for (size_t i = 0; i < columns; ++i) values.push_back(column_of(schema, first + i));
+    return mapped(filtered(object.plan, {checked_call(test, {column_of(schema, tested)})}), std::move(values), names);
+  };
+  const size_t deleted = 2 * columns + 1;  // the presence of the ROW follows it
+  const PlanPtr current = except_all(rows(0, "is null", deleted), rows(columns + 1, "is not null", deleted + 1));
+  // A row has no single record, so the system columns are NULL.
+  std::vector<ExpressionPtr> all = columns_of(*current->schema);
+  for (size_t i = columns; i < schema.fields.size(); ++i) all.push_back(columnar::make_literal({schema.fields[i].type, {}}));
+  object.plan = mapped(current, std::move(all), names_of_fields(schema));
+  object.hidden += 1;
+  object.is_append_only = false;
+  object.event_times.clear();
 }
 
 }  // namespace weir::sql

@@ -33,4 +33,10 @@ void set_source_plan(const streams::SourceDefinition& source, bool has_watermark
 // resolution, which may be null.
 Result<ResolutionPtr> find_declared_fields(const StatementContext& context, Span at, streams::SourceDefinition& source);
 
+// Call it after infer_columns(). For change events without a key, it appends streams::kBeforeColumn and returns true.
+Result<bool> bind_change_events(const SourceText& text, CreateSourceStatement& statement, bool has_watermark,
+                                streams::SourceDefinition& source);
+// Makes the rows of such a source those that its events have added, without those that they have removed.
+void set_keyless_plan(size_t columns, Object& object);
+
 }  // namespace weir::sql

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/topic_name.h"
 #include "weir/sql/binder/expression/row_fields.h"
 #include "weir/sql/binder/options/error_options.h"
 #include "weir/sql/binder/options/format_options.h"
@@ -22,7 +23,7 @@ using columnar::EpochUnit;
 using columnar::TypeKind;
 using streams::SourceDefinition;
 
-constexpr std::string_view kOptions[] = {"topic", "time_unit", "missing_topic", "start", kIdleTimeoutOption};
+constexpr std::string_view kOptions[] = {"topic", "time_unit", "missing_topic", "start", "transaction_topic", kIdleTimeoutOption};
 
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
@@ -46,6 +47,12 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
   } else if (option.name.text == "missing_topic") {
     if (value != "wait" && value != "fail") return invalid_value("expected wait or fail");
     source.fails_on_missing_topic = value == "fail";
+  } else if (option.name.text == "transaction_topic") {
+    if (!value.empty() && (!is_topic_name(value) || value.starts_with("__")))
+      return invalid_value("expected a topic name, or ''");
+    streams::RecordFormat format = source.format != nullptr ? *source.format : streams::RecordFormat();
+    format.transaction_topic = value;
+    source.format = std::make_shared<const streams::RecordFormat>(std::move(format));
   } else if (option.name.text == "start") {
     source.range.starts_at_log_end = value == "latest";
     if (value == "latest" || value == "earliest") return {};
@@ -179,6 +186,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   complete.options = statement.options;
   complete.options_at = statement.options_at;
   WEIR_TRY(ResolutionPtr resolution, infer_columns(context, complete, source));
+  WEIR_TRY(const bool is_keyless_table, bind_change_events(text, complete, statement.watermark.has_value(), source));
   WEIR_CHECK(bind_source_columns(text, complete, source));
   WEIR_TRY(source.key, bind_primary_key(text, complete.columns, complete.key, *source.schema));
   if (!source.key.empty()) WEIR_CHECK(check_keyed_source(text, statement));
@@ -196,6 +204,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   object->resolution = std::move(resolution);
   WEIR_CHECK(bind_idle_timeout(text, statement.options, source));
   set_source_plan(source, statement.watermark.has_value(), *object);
+  if (is_keyless_table) set_keyless_plan(complete.columns.size() - 1, *object);
   WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   WEIR_CHECK(check_late_cycle(text, statement.name.at, *object, context.catalog));
   return Prepared{"CREATE SOURCE", CreateSource{std::move(object), std::move(source)}};

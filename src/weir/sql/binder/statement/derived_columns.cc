@@ -323,6 +323,8 @@ void add_column_warning(ResolvedRelation& relation, std::string_view warning) {
 void set_event_columns(const streams::EventColumns& columns, ResolvedRelation& relation) {
   codec::JsonWriter json;
   json.begin_object().field("since_ms", columns.since_ms).key("names").array(columns.names);
+  json.field("has_keys", columns.has_keys).field("has_envelopes", columns.has_envelopes);
+  json.field("awaits_transactions", columns.awaits_transactions).field("transaction_topic", columns.transaction_topic);
   relation.properties[kEventColumnsProperty] = json.end_object().take();
 }
 
@@ -332,6 +334,12 @@ std::optional<streams::EventColumns> event_columns_of(const ResolvedRelation& re
   if (!json || json->field("since_ms") == nullptr || json->field("names") == nullptr) return std::nullopt;
   streams::EventColumns columns{json->field("since_ms")->whole.value_or(0), {}};
   for (const codec::JsonValue& name : json->field("names")->items) columns.names.push_back(name.text);
+  for (const auto& [name, value] : json->fields) {
+    if (name == "has_keys") columns.has_keys = value.flag;
+    if (name == "has_envelopes") columns.has_envelopes = value.flag;
+    if (name == "awaits_transactions") columns.awaits_transactions = value.flag;
+    if (name == "transaction_topic") columns.transaction_topic = value.text;
+  }
   return columns;
 }
 
