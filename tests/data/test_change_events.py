@@ -2,11 +2,12 @@
 
 import json
 import signal
+import time
 
 from support.node import NodeTest
 from test_source_formats import decimal_bytes, field
 
-MONEY = "SELECT (SELECT sum(balance) FROM checking) + (SELECT sum(balance) FROM savings) AS money"
+TOTAL = "SELECT n + balance AS money, balance FROM (SELECT sum(balance) AS n FROM checking) AS c, savings"
 SOURCE = {"version": "3.7", "connector": "mysql"}
 
 
@@ -48,7 +49,7 @@ class ChangeEvents(NodeTest):
         self.change("savings", 1, 100)
         self.create("checking")
         self.create("savings")
-        self.node.query(f"CREATE MATERIALIZED VIEW total AS {MONEY}, (SELECT max(balance) FROM savings) AS saved")
+        self.node.query(f"CREATE MATERIALIZED VIEW total AS {TOTAL}")
         self.assert_rows("total", ["300|100"])
 
     def test_whole_transactions(self):
@@ -58,12 +59,13 @@ class ChangeEvents(NodeTest):
         """
         self.create_bank()
         self.node.query("CREATE MATERIALIZED VIEW spent AS SELECT sum(balance) AS n FROM checking")
-        self.node.query("CREATE MATERIALIZED VIEW mixed AS SELECT n + balance AS money, balance FROM spent, savings")
+        saved = "(SELECT sum(balance) AS balance FROM savings) AS s"
+        self.node.query(f"CREATE MATERIALIZED VIEW mixed AS SELECT n + balance AS money, balance FROM spent, {saved}")
         self.node.query("CREATE SINK history FROM mixed")
         self.eventually(lambda: len(self.node.sink_records("history")), 1)
 
         def assert_saved(saved):
-            self.assertEqual(self.node.query(f"{MONEY}, (SELECT max(balance) FROM savings)"), [f"300|{saved}"])
+            self.assertEqual(self.node.query(TOTAL), [f"300|{saved}"])
             for view in ("total", "mixed"):
                 self.assert_rows(view, [f"300|{saved}"])
 
@@ -105,7 +107,7 @@ class ChangeEvents(NodeTest):
         self.assert_says("total", "waits for the rest of a transaction")
         self.assert_rows("total", ["300|100"])
         self.mark("END", 2)
-        self.mark("END", 3, timestamp=2**42)
+        self.mark("END", 3, timestamp=int(time.time() + 120) * 1000)
         self.assert_rows("total", ["301|101"])
         self.change("savings", 1, 102, 4)
         self.create("savings", options=", transaction_topic = ''", verb="CREATE OR REPLACE")

@@ -75,7 +75,7 @@ class Debezium(NodeTest):
         self.eventually(lambda: node.psql("SELECT count(*) FROM topics.debezium.transaction").stdout.strip(), "2")
         for table in tables:
             self.create(node, table, "(id int PRIMARY KEY, balance int)")
-        sums = "SELECT (SELECT sum(balance) FROM checking) AS spent, (SELECT sum(balance) FROM savings) AS saved"
+        sums = "SELECT * FROM (SELECT sum(balance) AS spent FROM checking) AS c, (SELECT sum(balance) AS saved FROM savings) AS s"
         self.eventually(lambda: node.query(sums), ["49500|50500"])
         node.query(f"CREATE MATERIALIZED VIEW sums AS {sums}; CREATE SINK history FROM sums")
 

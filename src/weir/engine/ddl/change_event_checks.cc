@@ -49,6 +49,7 @@ Task<void> note_change_events(EngineContext* context, const sql::ResolveRequest*
   if (request->previous != nullptr && !request->previous->relations.empty() &&
       request->previous->relations.front().name == relation->name)
     old = sql::event_columns_of(request->previous->relations.front());
+  if (old && !old->has_keys) columns.has_keys = false;  // a bad record must not make a source without a key invalid
   // Only REFRESH accepts that a column is missing. One that finds the same columns changes nothing.
   if (old && (!request->is_refresh || old->names == columns.names)) {
     columns.since_ms = old->since_ms;

@@ -39,6 +39,7 @@ Task<void> CutReader::run() {
   while (!has_ended()) {
     const Result<void> followed = co_await follow();
     if (!followed) error_ = followed.error().within("cannot read topic \"" + topic_ + "\"");
+    notify();
     consumer_.unassign(topic_, PartitionIndex(0));
     (void)co_await sleep_until(executor, executor.now() + kRetryDelay, stop_.token());
   }

@@ -99,7 +99,9 @@ void CutTracker::compare_positions() {
 }
 
 void CutTracker::update() {
-  if (!reader_->is_current(subscription_)) return;
+  const bool gives_up = is_query() && error() && client::reaction_to(error()->code()) == client::Reaction::kFail;
+  if (gives_up) obstacle_ = InputWarning{"may include a part of a transaction", error()->message()};
+  if (!reader_->is_current(subscription_) && !gives_up) return;
   if (is_query()) return update_query();
   const bool awaits_first_cut = target_ == nullptr && has_cuts_ && context_.now() < advanced_at_ + kFirstCutWaitMax;
   if (reader_->has_checkpoint() && !awaits_first_cut) has_cuts_ = reader_->last() != nullptr;
