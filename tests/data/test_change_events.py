@@ -97,7 +97,7 @@ class ChangeEvents(NodeTest):
         self.mark("END", 3, checking=1, savings=1)
         assert_saved(160)
         self.eventually(lambda: "160" in str(self.node.sink_rows("history")))
-        self.assertEqual({row["money"] for _, row in self.node.sink_records("history") if row}, {300})
+        self.assertEqual({json.loads(row)["money"] for _, row in self.node.sink_records("history") if row}, {300})
 
     def test_events_that_never_arrive(self):
         """Fails if a view waits silently or for ever for a filtered event, or if the option does not end the wait."""

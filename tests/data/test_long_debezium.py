@@ -1,5 +1,7 @@
 """Sources over the topics of a real Debezium connector, while the database is migrated."""
 
+import json
+
 from bench.debezium import running_debezium
 from support.node import NodeTest
 from support.postgres import running_postgres
@@ -92,8 +94,12 @@ class Debezium(NodeTest):
             self.eventually(transfers_seen, [done, done])
         postgres.query("BEGIN; DELETE FROM checking; UPDATE savings SET id = -id, balance = 200; COMMIT")
         self.eventually(lambda: node.query("SELECT * FROM sums"), ["|100000"])
-        self.eventually(lambda: any(row["spent"] is None for _, row in node.sink_records("history") if row))
-        self.assertEqual({(row["spent"] or 0) + row["saved"] for _, row in node.sink_records("history") if row}, {100_000})
+
+        def history():
+            return [json.loads(row) for _, row in node.sink_records("history") if row]
+
+        self.eventually(lambda: history()[-1]["saved"], 100_000)
+        self.assertEqual({(row["spent"] or 0) + row["saved"] for row in history()}, {100_000})
 
     def test_table_without_a_key(self):
         """Property: the source equals the table, with its duplicates. Fails if an update or a delete misses its row."""
