@@ -192,6 +192,7 @@ class ChangeEvents(NodeTest):
         self.assert_rows("pages", ["a|2", "c|1"])
         create = "CREATE SOURCE s ({}) WITH (topic = '{}', format = 'debezium')"
         self.assertIn("requires a primary key", self.node.psql(create.format("page text", "db.bank.visits")).stderr)
+        self.assertNotIn("before", self.node.psql("DESCRIBE visits").stdout)
         self.assertIn("computed columns", self.node.psql(create.format("a int, b AS a + 1", "absent")).stderr)
 
     def test_flattened_events(self):

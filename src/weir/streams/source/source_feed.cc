@@ -38,8 +38,7 @@ SourceFeed::SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition
     }
     if (!source.checkpoint_topic.empty() && !source.range.partition && !source.range.end)
       topic.scan.checkpoint_topic = source.checkpoint_topic;
-    if (source.format != nullptr && source.format->event_columns.value_or(EventColumns()).needs_all_records)
-      topic.scan.needs_all_records = true;
+    topic.scan.needs_all_records |= source.format && source.format->event_columns.value_or(EventColumns()).needs_all_records;
     topic.sources.push_back(read.source);
     topic.subscription.sources.push_back({&source, decoding_text(source), read.columns});
     topic.scan.waits_if_missing = topic.scan.waits_if_missing && !source.fails_on_missing_topic;

@@ -13,6 +13,7 @@
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/system_views.h"
+#include "weir/streams/decode/change_event.h"
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::sql {
@@ -58,7 +59,8 @@ std::string description_of(const Object& object, const Catalog& catalog) {
   if (object.plan == nullptr)
     return fmt::format("{0} is {1}; use SHOW CREATE {0}\n", object.name, kind_with_article(object.kind));
   for (const columnar::Field& field : object.plan->schema->fields) {
-    if (!field.name.ends_with(streams::kRowPresenceField)) text += fmt::format("{} {}\n", field.name, name_of(field.type));
+    if (!field.name.ends_with(streams::kRowPresenceField) && !field.name.starts_with(streams::kBeforeColumn))
+      text += fmt::format("{} {}\n", field.name, name_of(field.type));
   }
   return text;
 }
