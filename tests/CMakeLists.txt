@@ -89,13 +89,20 @@ weir_add_test(sanitize ci sanitize SLOTS 3 LIMIT 5400 COMMAND ${dev} sanitize)
 weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WEIR_LONG=1 EXCEPT mixed)
 set_tests_properties(long_failover_large_transactions PROPERTIES PROCESSORS 3)
 weir_add_python_tests(long_data full data FOLDER data LIMIT 5400 ENVIRONMENT WEIR_LONG=1 ONLY
-  file_source lake lake_catalog lake_credentials lake_types lake_upsert postgres_migrations postgres_pipeline postgres_source_faults)
+  file_source lake lake_catalog lake_credentials lake_types lake_upsert mysql_migrations mysql_source postgres_migrations
+  postgres_pipeline postgres_source_faults)
 weir_add_python_tests(data full data FOLDER data STARTING long)
 weir_add_python_tests(long_edits full streaming FOLDER edits SLOTS 2 LIMIT 10800 ENVIRONMENT WEIR_LONG=1)
 weir_add_test(long_node full unit LIMIT 5400 ENVIRONMENT WEIR_LONG=1 COMMAND weir_node_test)
 foreach(folder data failover)
   weir_add_python_tests(v18_${folder} full postgres18 FOLDER ${folder} STARTING postgres
     ENVIRONMENT WEIR_TEST_POSTGRES=18 WEIR_SEEDS=1,2,3)
+endforeach()
+foreach(version 8.4 9)
+  foreach(start mysql long_mysql)
+    weir_add_python_tests(v${version}_data full mysql FOLDER data STARTING ${start}
+      ENVIRONMENT WEIR_TEST_MYSQL=mysql${version} WEIR_SEEDS=1,2,3)
+  endforeach()
 endforeach()
 weir_add_python_tests(long_schemas full data FOLDER data STARTING schema_evolution ENVIRONMENT WEIR_TEST_SEEDS=4-20)
 foreach(start s3 long)

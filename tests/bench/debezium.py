@@ -1,4 +1,4 @@
-"""Debezium's PostgreSQL connector in a standalone Kafka Connect worker. The jars are fetched from Maven Central on first use."""
+"""Debezium's connectors in a standalone Kafka Connect worker. The jars are fetched from Maven Central on first use."""
 
 import contextlib
 import subprocess
@@ -7,15 +7,31 @@ from pathlib import Path
 
 from support.downloads import install_once
 from support.ports import free_ports
+from support.postgres import Postgres
 
 VERSION = "3.7.1.Final"
 PEER = Path(__file__).resolve().parents[1] / "peers/kafka"
 # The defaults of Kafka's connect-standalone.sh.
 JVM_OPTIONS = ["-Xms256M", "-Xmx2G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"]
 JSON_CONVERTER = "org.apache.kafka.connect.json.JsonConverter"
+MYSQL_POM = f"""<project><modelVersion>4.0.0</modelVersion>
+<groupId>weir</groupId><artifactId>peer</artifactId><version>1</version>
+<dependencies><dependency>
+<groupId>io.debezium</groupId><artifactId>debezium-connector-mysql</artifactId><version>{VERSION}</version>
+</dependency></dependencies></project>"""
 
 
-def plugin_directory():
+def mysql_plugins():
+    def install(home):
+        home.mkdir()
+        (home / "pom.xml").write_text(MYSQL_POM)
+        copy = ["dependency:copy-dependencies", "-DincludeScope=runtime", f"-DoutputDirectory={home}/plugins/mysql"]
+        subprocess.run(["mvn", "--batch-mode", "--quiet", *copy], cwd=home, check=True)
+
+    return install_once(f"debezium-mysql-{VERSION}", install) / "plugins"
+
+
+def postgres_plugins():
     def install(home):
         artifact = f"-Dartifact=io.debezium:debezium-connector-postgres:{VERSION}:tar.gz:plugin"
         subprocess.run(["mvn", "--batch-mode", "--quiet", "dependency:copy", artifact, f"-DoutputDirectory={home}"], check=True)
@@ -30,9 +46,34 @@ def write_properties(path, properties):
     return path
 
 
+def postgres_options():
+    return {
+        "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
+        "plugin.name": "pgoutput",
+        "database.user": "postgres",
+        "database.password": "unused",
+        "database.dbname": "postgres",
+        "publication.autocreate.mode": "filtered",
+    }
+
+
+def mysql_options(node):
+    return {
+        "connector.class": "io.debezium.connector.mysql.MySqlConnector",
+        "database.user": "root",
+        "database.server.id": 1,
+        "schema.history.internal.kafka.bootstrap.servers": node.bootstrap,
+        "schema.history.internal.kafka.topic": "schema-history",
+    }
+
+
 @contextlib.contextmanager
-def running_debezium(node, postgres, tables, schemas=False):
-    """Captures `tables` into the topics debezium.public.TABLE of `node`. Yields the worker's process."""
+def running_debezium(node, server, tables, schemas=False):
+    """Captures `tables` into the topics debezium.public.TABLE of `node`. Yields the worker's process.
+
+    `server` is a Postgres, or a Mysql whose database is named public.
+    """
+    is_postgres = isinstance(server, Postgres)
     worker = {
         "bootstrap.servers": f"127.0.0.1:{node.port}",
         "key.converter": JSON_CONVERTER,
@@ -40,22 +81,17 @@ def running_debezium(node, postgres, tables, schemas=False):
         "key.converter.schemas.enable": str(schemas).lower(),
         "value.converter.schemas.enable": str(schemas).lower(),
         "offset.storage.file.filename": node.work / "offsets",
-        "plugin.path": plugin_directory(),
+        "plugin.path": postgres_plugins() if is_postgres else mysql_plugins(),
         "plugin.discovery": "service_load",
         "listeners": f"http://127.0.0.1:{free_ports(1)}",
     }
     connector = {
         "name": "debezium",
-        "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
-        "plugin.name": "pgoutput",
         "database.hostname": "127.0.0.1",
-        "database.port": postgres.port,
-        "database.user": "postgres",
-        "database.password": "unused",
-        "database.dbname": "postgres",
+        "database.port": server.port,
         "topic.prefix": "debezium",
         "table.include.list": ",".join(f"public.{table}" for table in tables),
-        "publication.autocreate.mode": "filtered",
+        **(postgres_options() if is_postgres else mysql_options(node)),
     }
     files = [
         write_properties(node.work / "worker.properties", worker),

@@ -3,11 +3,11 @@
 import contextlib
 import subprocess
 
+from capture_support import CaptureTest
 from support.postgres import PostgresTest, running_postgres
-from support.waiting import Failure
 
 
-class PostgresSourceTest(PostgresTest):
+class PostgresSourceTest(CaptureTest, PostgresTest):
     major = None  # the version of PostgreSQL, if the class needs a certain one
 
     @classmethod
@@ -23,29 +23,14 @@ class PostgresSourceTest(PostgresTest):
     def pg(self, *statements):
         return self.server.query(*statements, database=self.database)
 
+    origin = pg
+
+    def topic(self, table):
+        return f"db.public.{table}"
+
     def create_source(self, tables, options="", user="postgres", verb="CREATE"):
         url = self.server.url(self.database, user)
         self.node.query(f"{verb} SOURCE db WITH (connector = 'postgres', url = '{url}', tables = '{tables}'{options})")
-
-    def assert_fails(self, pattern, *arguments, **options):
-        """CREATE SOURCE must fail. Returns the message."""
-        with self.assertRaisesRegex(Failure, pattern) as caught:
-            self.create_source(*arguments, **options)
-        return str(caught.exception)
-
-    def status(self):
-        return self.node.objects()["db"]["connector"]
-
-    def wait_for_state(self, state):
-        self.eventually(lambda: self.status()["state"], state)
-
-    def wait_for_warning(self, text):
-        self.eventually(lambda: any(text in warning for warning in self.status()["warnings"]) or self.status(), True)
-
-    def assert_same(self, select):
-        """The query, with {} before each table name, must eventually return the same rows in Weir as in PostgreSQL."""
-        expected = sorted(self.pg(select.format("")))
-        self.eventually(lambda: sorted(self.node.query(select.format("db."))), expected)
 
     def slots(self, column="count(*)"):
         return self.pg(f"SELECT {column} FROM pg_replication_slots WHERE database = current_database()")

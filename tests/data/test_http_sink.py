@@ -191,3 +191,34 @@ class HttpSink(NodeTest):
         restored.command("recovery", "finish")
         restored.query("ALTER SINK out RESUME")
         self.expect([1, 2, 3])
+
+    def test_keyed_sink_after_a_restore(self):
+        """Fails if the service keeps a row that only the original has sent, without a warning or after the rebuild."""
+        self.node.query("CREATE TABLE stock (id int PRIMARY KEY); INSERT INTO stock VALUES (1)")
+        self.create(body="FROM stock")
+
+        def keys():
+            operations = self.target.items()
+            start = max((index for index, item in enumerate(operations) if item["_op"] == "truncate"), default=0)
+            return {item["id"] for item in operations[start + 1 :]}
+
+        def warns():
+            return "kept the rows from before a recovery" in str(self.node.objects()["out"]["connector"]["warnings"])
+
+        self.eventually(keys, {1})
+        backup = self.node.work / "backup"
+        self.node.command("backup", "--to", backup)
+        self.node.query("INSERT INTO stock VALUES (2)")
+        self.eventually(keys, {1, 2})
+        self.node.stop()
+        self.node = self.start_node()
+        self.node.command("restore", backup)
+        self.node.command("recovery", "finish")
+        self.node.query("ALTER SINK out RESUME", "INSERT INTO stock VALUES (3)")
+        self.eventually(keys, {1, 2, 3})
+        self.eventually(warns)
+        self.node.restart()
+        self.eventually(warns)
+        self.node.command("sql", "load", "--yes", "-e", "ALTER SINK out REBUILD")
+        self.eventually(keys, {1, 3})
+        self.eventually(warns, False)

@@ -3,10 +3,10 @@
 import json
 import re
 import signal
-import subprocess
 from pathlib import Path
 
 from postgres_source_support import PostgresSourceTest
+from support.certificates import make_certificate
 from support.waiting import Failure
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-source.md"
@@ -335,11 +335,7 @@ class Security(PostgresSourceTest):
         # password is accepted, or TLS is not used.
         work = self.node.work
         for name in ("server", "other"):
-            request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
-            request += ["-subj", f"/CN={name}", "-addext", "subjectAltName=DNS:localhost"]
-            subprocess.run(
-                [*request, "-keyout", work / f"{name}.key", "-out", work / f"{name}.crt"], check=True, capture_output=True
-            )
+            make_certificate(work, name)
         self.pg(
             "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)",
             "CREATE ROLE scram SUPERUSER LOGIN PASSWORD 'right'; CREATE ROLE clear SUPERUSER LOGIN PASSWORD 'right'",

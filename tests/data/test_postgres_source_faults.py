@@ -15,9 +15,6 @@ class Faults(PostgresSourceTest):
     def create_table(self, rows):
         self.pg(f"CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t SELECT i, 0 FROM generate_series(1, {rows}) i")
 
-    def declare_events(self, table):
-        self.node.query(f"CREATE SOURCE events (op text) WITH (topic = 'db.public.{table}', format = 'json')")
-
     def test_invisible_commit(self):
         # Property: a commit that the stream has delivered but that waits for a synchronous standby is not overwritten by a
         # snapshot, whether it precedes the snapshot or falls into it. Fails if chunks are merged by WAL position alone.

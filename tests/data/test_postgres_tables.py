@@ -1,6 +1,5 @@
 """Each captured table on its own: stops, partitions, patterns, column lists, tables without a key, and the publication."""
 
-import json
 import re
 import signal
 import urllib.request
@@ -14,27 +13,6 @@ LARGE_TEXT = "(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 400) 
 
 
 class TablesTest(PostgresSourceTest):
-    def create_tables(self, *names):
-        self.pg(*(f"CREATE TABLE {name} (id int PRIMARY KEY, n int); INSERT INTO {name} VALUES (1, 1), (2, 2)" for name in names))
-
-    def assert_complete(self, table, columns="*"):
-        """The relation must eventually equal the table, without a warning."""
-        expected = sorted(self.pg(f"SELECT {columns} FROM {table}"))
-
-        def read():
-            result = self.node.psql(f"SELECT {columns} FROM db.{table}")
-            return result.stderr or sorted(result.stdout.splitlines())
-
-        self.eventually(read, expected)
-
-    def events(self, table):
-        return [json.loads(value) for _, value in self.node.sink_records(f"db.public.{table}") if value]
-
-    def while_paused(self, *statements):
-        self.node.query("ALTER SOURCE db PAUSE")
-        self.pg(*statements)
-        self.node.query("ALTER SOURCE db RESUME")
-
     def apply_remedy(self, table):
         self.wait_for_warning(f"table public.{table} has stopped")
         remedy = re.search(f"public.{table} has stopped.*run in PostgreSQL: (.*)", "\n".join(self.status()["warnings"]))[1]

@@ -8,11 +8,10 @@ import signal
 import subprocess
 from pathlib import Path
 
-from pipeline import CONNECTOR_SINKS, TOPIC_SINKS, Pipeline, Verdict, first_open_job, recoveries, run
+from pipeline import CONNECTOR_SINKS, OUTPUTS, SOURCES, Pipeline, Verdict, first_open_job, recoveries, run
 from support.cluster import Cluster, ClusterTest, retry
 from support.node import temporary_directory
 
-OUTPUTS = (*TOPIC_SINKS, "warehouse", "lake", "paid")
 SMALL = (
     "offsets.topic.num.partitions=1",
     "transaction.state.log.num.partitions=1",
@@ -21,7 +20,7 @@ SMALL = (
 )
 # The partition directories that can be behind the others on a standby.
 LAGGING = {"records": ["orders-*"], "outputs": ["invoices-*", "receipts-*"], "state": ["__weir_sql_job*"]}
-RESUMES = [*(f"ALTER SINK {name} RESUME" for name in CONNECTOR_SINKS), "ALTER SOURCE shop RESUME"]
+RESUMES = [*(f"ALTER SINK {name} RESUME" for name in CONNECTOR_SINKS), *(f"ALTER SOURCE {name} RESUME" for name in SOURCES)]
 
 
 def stop_all(weir, how):
@@ -70,7 +69,7 @@ class Drill(ClusterTest):
         for name in outputs:
             verdict.check_output(name, new, in_doubt)
         verdict.check_views(new)
-        verdict.check_source()
+        self.pipeline.wait_for_sources(weir)
         if self.has_clients:
             verdict.check_clients()
         return new
@@ -101,6 +100,8 @@ class Drill(ClusterTest):
         self.judge(target, Verdict(self.pipeline, target), set())
         self.assertEqual(recoveries(target)[-1]["effects"], [])
         self.assertEqual(self.pipeline.postgres.query("SELECT count(*) FROM pg_replication_slots"), ["1"])
+        captured = [json.loads(value) for _, value in target.live().sink_records("store.store.stock")]
+        self.assertEqual([event["after"]["n"] for event in captured], list(range(len(self.pipeline.places))))
         self.assertEqual(target.live().query("SELECT count(*) FROM customers"), ["5"])
 
     def clean_promotion(self, seed, nodes, fails_back):
@@ -150,7 +151,7 @@ class Drill(ClusterTest):
             counts.update(new)
             retry(lambda name=name: self.pipeline.output(self.primary, name), counts, what=f"{name} after the failback")
         retry(lambda: self.primary.live().query("SELECT orders FROM total"), [str(total + len(new))])
-        retry(lambda: self.primary.live().query("SELECT count(*) FROM shop.stock"), [str(len(self.pipeline.places))])
+        self.pipeline.wait_for_sources(self.primary)
         self.assertEqual([one["effects"] for one in recoveries(self.primary)], [recoveries(standby)[0]["effects"], []])
 
     def forced_promotion(self, seed, nodes, lagging, fails_back, disk_fault=None):
@@ -273,4 +274,15 @@ class Drill(ClusterTest):
         retry(lambda: restored.live().query(*RESUMES, "ALTER SINK invoices RESUME") == [])
         retry(lambda: [one["effect"] for one in verdict.effects("balances")], ["keeps_rows"])
         self.assertEqual(len(self.pipeline.balances()), len(balances))
-        self.judge(restored, verdict, verdict.old, outputs=("invoices", "warehouse", "lake"))
+        new = self.judge(restored, verdict, verdict.old, outputs=("invoices", "warehouse", "lake"))
+        self.recreate_http_sink(restored, verdict.old - verdict.lost, new)
+
+    def recreate_http_sink(self, weir, old, new):
+        """Without its state, the sink must send nothing until it is created again. It then sends each order with a new key."""
+        remedy = "drop the sink and create it again"
+        retry(lambda: remedy in (weir.live().objects()["service"]["connector"]["last_error"] or ""), what="the HTTP sink to stop")
+        counts = self.pipeline.output(weir, "service")
+        self.assertEqual((set(counts.values()), counts.keys() & new), ({1}, set()))
+        weir.live().query("DROP SINK service", self.pipeline.create_service)
+        counts.update(old | new)
+        retry(lambda: self.pipeline.output(weir, "service"), counts, what="the new HTTP sink")

@@ -9,6 +9,8 @@ from pathlib import Path
 
 from streaming.alert_receiver import Receiver
 from support.cluster import retry
+from support.http_target import HttpTarget
+from support.mysql import running_mysql
 from support.node import temporary_directory
 from support.pins import require_pinned
 from support.postgres import running_postgres
@@ -18,7 +20,9 @@ require_pinned("pyarrow")
 PARTITIONS = 2
 CUSTOMERS = 5
 TOPIC_SINKS = ("invoices", "receipts")
-CONNECTOR_SINKS = ("warehouse", "lake", "balances")
+CONNECTOR_SINKS = ("warehouse", "lake", "balances", "service")
+OUTPUTS = (*TOPIC_SINKS, "warehouse", "lake", "service", "paid")
+SOURCES = ("shop", "store")  # of PostgreSQL and MySQL
 
 
 def run(weir, *words):
@@ -51,12 +55,17 @@ class Pipeline:
     def __init__(self, test):
         self.test = test
         self.postgres = test.show_log_on_failure(test.enterContext(running_postgres()))
+        self.mysql = test.show_log_on_failure(test.enterContext(running_mysql()))
+        self.service = test.enterContext(HttpTarget())
+        self.create_service = f"CREATE SINK service AS SELECT n FROM orders WITH (connector = 'http', url = '{self.service.url}')"
         self.receiver = test.enterContext(Receiver())
         self.lake = Path(test.enterContext(temporary_directory())).resolve()
         self.places = []
         self.schema_id = None
         self.ends = [0] * PARTITIONS
         self.postgres.query("CREATE TABLE stock (n int PRIMARY KEY)")
+        self.mysql.create_user()
+        self.mysql.query("CREATE DATABASE store; CREATE TABLE store.stock (n int PRIMARY KEY)")
 
     def deploy(self, weir, *topic_options):
         run(weir, "topic", "create", "orders", "--partitions", PARTITIONS, *topic_options)
@@ -64,6 +73,7 @@ class Pipeline:
         for statements in (
             f"""CREATE SOURCE orders (n int) WITH (topic = 'orders');
             CREATE SOURCE shop WITH ({target}, tables = 'stock');
+            CREATE SOURCE store WITH (connector = 'mysql', url = '{self.mysql.url("store")}', tables = 'stock');
             CREATE TABLE customers (id int PRIMARY KEY);
             CREATE MATERIALIZED VIEW counts AS SELECT n % {CUSTOMERS} AS id, count(*) AS orders FROM orders GROUP BY 1""",
             "CREATE MATERIALIZED VIEW total AS SELECT sum(orders) AS orders FROM counts",
@@ -72,6 +82,7 @@ class Pipeline:
             "CREATE SINK receipts AS SELECT n FROM orders WITH (transactional = true)",
             f"CREATE SINK warehouse AS SELECT n FROM orders WITH ({target}, table = 'orders')",
             f"CREATE SINK balances FROM counts WITH ({target}, table = 'balances')",
+            self.create_service,
             f"""CREATE SINK lake AS SELECT n FROM orders
                 WITH (connector = 'lake', url = 'file://{self.lake}/orders', commit_interval = '100 ms')""",
             f"""CREATE ALERT paid AS SELECT n FROM orders
@@ -91,13 +102,14 @@ class Pipeline:
         retry(lambda: first_open_job(weir), ["2"])
 
     def order(self, weir, count):
-        """Produces the next orders, adds them to the captured table, and returns their numbers."""
+        """Produces the next orders, adds them to the captured tables, and returns their numbers."""
         numbers = range(len(self.places), len(self.places) + count)
         for n in numbers:
             self.places.append((n % PARTITIONS, self.ends[n % PARTITIONS]))
             self.ends[n % PARTITIONS] += 1
         weir.live().produce("orders", [{"partition": n % PARTITIONS, "value": {"n": n}} for n in numbers])
         self.postgres.query(f"INSERT INTO stock SELECT * FROM generate_series({numbers[0]}, {numbers[-1]})")
+        self.mysql.query(f"INSERT INTO store.stock VALUES {', '.join(f'({n})' for n in numbers)}")
         return set(numbers)
 
     def lake_rows(self):
@@ -118,6 +130,8 @@ class Pipeline:
         """How often the target of an object has each order."""
         if name in TOPIC_SINKS:
             return collections.Counter(json.loads(value)["n"] for _, value in weir.live().sink_records(name))
+        if name == "service":
+            return collections.Counter(item["n"] for item in self.service.items())
         if name == "paid":
             return collections.Counter(body["n"] for _, _, body in self.receiver.requests)
         return collections.Counter(self.lake_rows() if name == "lake" else map(int, self.postgres.query("SELECT n FROM orders")))
@@ -125,19 +139,24 @@ class Pipeline:
     def outside(self):
         """All that a recovery must not change while it is open."""
         slots = self.postgres.query("SELECT slot_name FROM pg_replication_slots WHERE active ORDER BY 1")
-        return [*(self.output(None, name) for name in ("warehouse", "lake", "paid")), self.balances(), slots]
+        return [*(self.output(None, name) for name in ("warehouse", "lake", "service", "paid")), self.balances(), slots]
 
     def balances(self):
         return self.postgres.query("SELECT id, orders FROM balances ORDER BY id")
 
-    def wait_for(self, weir, orders, names=(*TOPIC_SINKS, "warehouse", "lake", "paid")):
+    def wait_for(self, weir, orders, names=OUTPUTS):
         for name in names:
             retry(lambda name=name: orders - self.output(weir, name).keys(), set(), what=f"the orders to reach {name}")
 
     def wait_until_current(self, weir, orders):
         self.wait_for(weir, orders)
         retry(self.balances, weir.live().query("REFRESH MATERIALIZED VIEW counts", "SELECT * FROM counts ORDER BY id"))
-        retry(lambda: weir.live().query("SELECT count(*) FROM shop.stock"), [str(len(self.places))])
+        self.wait_for_sources(weir)
+
+    def wait_for_sources(self, weir):
+        for name in SOURCES:
+            count = f"SELECT count(*) FROM {name}.stock"
+            retry(lambda count=count: weir.live().query(count), [str(len(self.places))], what=f"the captured table of {name}")
 
 
 class Verdict:
@@ -169,7 +188,7 @@ class Verdict:
             may_repeat |= in_doubt  # an alert also lists, without a range, the messages that it was sending
         self.test.assertLessEqual(repeated, may_repeat, f"{name} has repeated orders that are not listed")
         self.test.assertLessEqual(may_repeat | self.listed(name, "includes_lost"), in_doubt, f"a range of {name} is too wide")
-        if name in CONNECTOR_SINKS:
+        if name in ("warehouse", "lake"):  # the others cannot read their targets
             written = {n for n in self.lost if counts[n] > 0}
             retry(lambda: written - self.listed(name, "includes_lost"), set(), what=f"the lost orders of {name} to be listed")
         if name == "paid" and recoveries(self.weir)[-1]["kind"] != "promotion":
@@ -190,10 +209,6 @@ class Verdict:
         retry(lambda: self.weir.live().request(f"/registry/schemas/ids/{schema_id}")["schema"], '"string"')
         self.test.assertGreater(retry(lambda: register_schema(self.weir, "long")), schema_id)
         self.test.assertEqual(take_jobs(self.weir, 1), ["2"])
-
-    def check_source(self):
-        count = [str(len(self.pipeline.places))]
-        retry(lambda: self.weir.live().query("SELECT count(*) FROM shop.stock"), count, what="the captured table")
 
     def resume_stopped_sinks(self):
         """As the manual says. A sink that can continue exactly must not need it."""

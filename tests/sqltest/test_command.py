@@ -234,7 +234,7 @@ class SqlTest(unittest.TestCase):
     def test_nothing_is_sent(self):
         """Property: no other system is contacted, and no secret is needed. Fails on any connection, e-mail or new file."""
         mail = self.enterContext(MailServer())
-        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))  # for HTTP and PostgreSQL
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))  # for HTTP and the databases
         address = f"127.0.0.1:{listener.getsockname()[1]}"
         self.environment |= {
             "WEIR_SMTP_URL": f"smtp://127.0.0.1:{mail.server_address[1]}",
@@ -245,6 +245,7 @@ class SqlTest(unittest.TestCase):
         database = f"connector = 'postgres', url = 'postgres://u@{address}/d', password = {secret}"
         sql = f"""
             CREATE SOURCE crm WITH ({database}, tables = 'users');
+            CREATE SOURCE erp WITH (connector = 'mysql', url = 'mysql://u@{address}/d', password = {secret}, tables = 'parts');
             CREATE SOURCE log WITH (connector = 'file', path = '{self.work}/shop.sql');
             CREATE SOURCE clicks (twice AS id * 2) WITH (topic = 'clicks', format = 'registry',
               registry_url = 'http://{address}', registry_user = 'u', registry_password = {secret});
@@ -252,16 +253,19 @@ class SqlTest(unittest.TestCase):
             CREATE SINK no_key AS SELECT name FROM crm.users WITH ({database}, table = 'u');
             CREATE SINK to_lake FROM log WITH (connector = 'lake', path = '{self.work}/lake');
             CREATE SINK to_avro FROM clicks WITH (format = 'avro', registry_url = 'http://{address}');
+            CREATE SINK to_http FROM erp.parts WITH (connector = 'http', url = 'http://{address}/', token = {secret});
             CREATE ALERT click AS SELECT id FROM clicks
               NOTIFY email(to => 'a@shop.example'), webhook(url => 'http://{address}/', body => '{{"id": {{{{id}}}}}}');
         """
         test = case(
             "all",
-            "crm.users: [{id: 1, name: ann}], log: [hello], clicks: [{id: 2}]",
-            "rows: {to_table: [{id: 1}], no_key: [{name: ann}], to_lake: [{line: hello}], to_avro: [{twice: 4}]}, "
+            "crm.users: [{id: 1, name: ann}], erp.parts: [{id: 3}], log: [hello], clicks: [{id: 2}]",
+            "rows: {to_table: [{id: 1}], no_key: [{name: ann}], to_lake: [{line: hello}], to_avro: [{twice: 4}], "
+            "to_http: [{id: 3}]}, "
             f"messages: {{click: [{{to: a@shop.example}}, {{url: 'http://{address}/', json: {{id: 2}}}}]}}",
         )
-        self.write("columns: {crm.users: 'id int PRIMARY KEY, name text', clicks: id int}\ntests:\n" + test, sql)
+        columns = "crm.users: 'id int PRIMARY KEY, name text', erp.parts: id int PRIMARY KEY, clicks: id int"
+        self.write(f"columns: {{{columns}}}\ntests:\n{test}", sql)
         self.assertEqual(re.findall(r'not run: .*"(\w+)"', self.run_tests(0)), re.findall(r"CREATE \w+ (\w+)", sql))
         self.assertEqual(mail.messages, [])
         self.assertEqual(select.select([listener], [], [], 0)[0], [])

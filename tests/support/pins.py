@@ -24,6 +24,7 @@ DATA = {
     "psycopg": STREAMING["psycopg"],
     "pyarrow": ("27.0.0", "pyarrow"),
     "pyiceberg": ("0.12.0", "pyiceberg"),
+    "pymysql": ("1.1.2", "pymysql"),
 }
 # Only the tier `full` needs these, so they are installed on their first use.
 LONG_DATA = {
@@ -36,6 +37,7 @@ OPENSEARCH = ("opensearch", "3.5.0", "opensearch")
 SEAWEEDFS = ("seaweedfs", "4.18", "weed")
 ICEBERG_JAVA = "1.10.1"  # for iceberg_classpath()
 POSTGRES = {18: ("postgresql", "18.6", "initdb")}  # by major version
+MYSQL = {"mysql8.4": ("mysql-server", "8.4.2", "mysqld"), "mysql9": ("mysql-server", "9.6.0", "mysqld")}  # by flavor
 
 
 def require_pinned(*names):
