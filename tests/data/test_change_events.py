@@ -2,7 +2,6 @@
 
 import json
 import signal
-import time
 
 from support.node import NodeTest
 from test_source_formats import decimal_bytes, field
@@ -11,7 +10,7 @@ TOTAL = "SELECT n + balance AS money, balance FROM (SELECT sum(balance) AS n FRO
 SOURCE = {"version": "3.7", "connector": "mysql"}
 
 
-class ChangeEvents(NodeTest):
+class EventsTest(NodeTest):
     def setUp(self):
         self.node = self.start_node()
         self.lsn = 0
@@ -52,6 +51,8 @@ class ChangeEvents(NodeTest):
         self.node.query(f"CREATE MATERIALIZED VIEW total AS {TOTAL}")
         self.assert_rows("total", ["300|100"])
 
+
+class ChangeEvents(EventsTest):
     def test_whole_transactions(self):
         """Property: every reader sees only commits, in whatever order their records arrive.
 
@@ -98,20 +99,6 @@ class ChangeEvents(NodeTest):
         assert_saved(160)
         self.eventually(lambda: "160" in str(self.node.sink_rows("history")))
         self.assertEqual({json.loads(row)["money"] for _, row in self.node.sink_records("history") if row}, {300})
-
-    def test_events_that_never_arrive(self):
-        """Fails if a view waits silently or for ever for a filtered event, or if the option does not end the wait."""
-        self.create_bank()
-        self.change("savings", 1, 101, 1)
-        self.mark("END", 1, checking=1, savings=1)
-        self.assert_says("total", "waits for the rest of a transaction")
-        self.assert_rows("total", ["300|100"])
-        self.mark("END", 2)
-        self.mark("END", 3, timestamp=int(time.time() + 120) * 1000)
-        self.assert_rows("total", ["301|101"])
-        self.change("savings", 1, 102, 4)
-        self.create("savings", options=", transaction_topic = ''", verb="CREATE OR REPLACE")
-        self.assert_rows("total", ["302|102"])
 
     def test_first_transaction_after_create(self):
         """Fails if a source that is older than the transaction topic shows a part, or if a bad option is accepted."""
@@ -163,7 +150,10 @@ class ChangeEvents(NodeTest):
     def test_table_without_a_key(self):
         """Property: the source has each row as often as the table. Fails if duplicates collapse, or an old row stays."""
         fields = [field("page", "string"), field("price", "bytes", "org.apache.kafka.connect.data.Decimal", scale="2")]
-        schema = {"type": "struct", "fields": [{"field": name, "type": "struct", "fields": fields} for name in ("before", "after")]}
+        schema = {
+            "type": "struct",
+            "fields": [{"field": name, "type": "struct", "fields": fields} for name in ("before", "after")],
+        }
 
         def change(op, before=None, after=None, partition=0, **more):
             rows = [page and {"page": page, "price": None if page == "c" else decimal_bytes(150)} for page in (before, after)]
@@ -183,7 +173,12 @@ class ChangeEvents(NodeTest):
         self.assert_rows("pages", ["a|2", "c|1"])
         skipped = []
         for offset, (event, reason) in enumerate(
-            (({"op": "d"}, "REPLICA IDENTITY FULL"), ({"op": "t"}, "TRUNCATE"), ({"op": "c", "after": "a", "key": 1}, "PRIMARY KEY")), 7
+            (
+                ({"op": "d"}, "REPLICA IDENTITY FULL"),
+                ({"op": "t"}, "TRUNCATE"),
+                ({"op": "c", "after": "a", "key": 1}, "PRIMARY KEY"),
+            ),
+            7,
         ):
             change(**event)
             self.assert_says("pages", reason)
@@ -218,7 +213,7 @@ class ChangeEvents(NodeTest):
         self.assert_rows("copy", ["4|d|1970-01-02"])
 
     def test_older_sources_report(self):
-        """Property: a source of planner version 6 keeps its rows. Fails if it stops, or a reader of the column is not told once."""
+        """Property: a source of planner version 6 keeps its rows. Fails if it stops, or its readers are not told once."""
 
         def change(key, transaction=None, **after):
             value = {"op": "c", "after": {"id": key, **after}, "source": SOURCE, "transaction": transaction}

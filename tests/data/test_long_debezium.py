@@ -1,10 +1,12 @@
 """Sources over the topics of a real Debezium connector, while the database is migrated."""
 
 import json
+import time
 
 from bench.debezium import running_debezium
 from support.node import NodeTest
 from support.postgres import running_postgres
+from test_change_events import EventsTest
 
 TOPIC = "debezium.public.fees"
 
@@ -115,7 +117,7 @@ class Debezium(NodeTest):
             "DELETE FROM visits WHERE ctid IN (SELECT min(ctid) FROM visits GROUP BY page)"
         )
         rest = '2026-01-02|{"a": 1}'
-        rows = sorted([f"p0||{rest}", f"p1|1.50|{rest}", f"p2|1.50|{rest}"] * 2) + ["p3|||"]
+        rows = sorted([*[f"p0||{rest}", f"p1|1.50|{rest}", f"p2|1.50|{rest}"] * 2, "p3|||"])
         for relation in ("copy", "visits"):
             self.eventually(lambda relation=relation: node.query(f"SELECT * FROM {relation} ORDER BY 1"), rows)
 
@@ -137,3 +139,19 @@ class Debezium(NodeTest):
         self.eventually(lambda: node.query("SELECT * FROM copy ORDER BY 1"), ["2|2.50", "3|"])
         postgres.query("ALTER TABLE fees RENAME COLUMN fee TO cents; INSERT INTO fees VALUES (4, 5)")
         self.eventually(lambda: "renamed or dropped" in node.psql("SELECT * FROM copy").stderr)
+
+
+class MissingEvents(EventsTest):
+    def test_events_that_never_arrive(self):
+        """Fails if a view waits silently or for ever for a filtered event, or if the option does not end the wait."""
+        self.create_bank()
+        self.change("savings", 1, 101, 1)
+        self.mark("END", 1, checking=1, savings=1)
+        self.assert_says("total", "waits for the rest of a transaction")
+        self.assert_rows("total", ["300|100"])
+        self.mark("END", 2)
+        self.mark("END", 3, timestamp=int(time.time() + 120) * 1000)
+        self.assert_rows("total", ["301|101"])
+        self.change("savings", 1, 102, 4)
+        self.create("savings", options=", transaction_topic = ''", verb="CREATE OR REPLACE")
+        self.assert_rows("total", ["302|102"])

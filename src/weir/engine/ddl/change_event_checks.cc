@@ -41,27 +41,26 @@ std::optional<streams::EventColumns> newest_event_columns(const sql::ResolveRequ
 
 Task<void> note_change_events(EngineContext* context, const sql::ResolveRequest* request, const sql::TopicSchemas* schemas,
                               sql::ResolvedRelation* relation, client::Patience patience) {
-  std::optional<streams::EventColumns> found = newest_event_columns(*request, *schemas);
-  if (!found) co_return;
-  streams::EventColumns& columns = *found;
-  columns.since_ms = context->env.clock.wall_ms();
+  std::optional<streams::EventColumns> columns = newest_event_columns(*request, *schemas);
+  if (!columns) co_return;
+  columns->since_ms = context->env.clock.wall_ms();
   std::optional<streams::EventColumns> old;
   if (request->previous != nullptr && !request->previous->relations.empty() &&
       request->previous->relations.front().name == relation->name)
     old = sql::event_columns_of(request->previous->relations.front());
-  if (old && !old->has_keys) columns.has_keys = false;  // a bad record must not make a source without a key invalid
+  if (old && !old->has_keys) columns->has_keys = false;  // a bad record must not make a source without a key invalid
   // Only REFRESH accepts that a column is missing. One that finds the same columns changes nothing.
-  if (old && (!request->is_refresh || old->names == columns.names)) {
-    columns.since_ms = old->since_ms;
-    columns.names = old->names;
+  if (old && (!request->is_refresh || old->names == columns->names)) {
+    columns->since_ms = old->since_ms;
+    columns->names = old->names;
   }
   const std::string& topic = request->topics.front();
   std::vector<std::string> names{topic.substr(0, topic.find('.')) + ".transaction"};
   const auto markers = co_await context->cluster.refresh(std::move(names), patience);
-  if (!markers && old) columns.transaction_topic = old->transaction_topic;
+  if (!markers && old) columns->transaction_topic = old->transaction_topic;
   if (markers && !markers->empty() && markers->front()->partitions.size() == 1 && markers->front()->name != topic)
-    columns.transaction_topic = markers->front()->name;
-  sql::set_event_columns(columns, *relation);
+    columns->transaction_topic = markers->front()->name;
+  sql::set_event_columns(*columns, *relation);
   client::Admin admin(context->cluster);
   const client::Resource resource{client::ResourceType::kTopic, topic};
   const auto configs = co_await admin.describe_configs(resource, patience);
@@ -78,7 +77,7 @@ Task<void> note_change_events(EngineContext* context, const sql::ResolveRequest*
           "the retention of topic \"{0}\" will delete the events of rows that do not change; queries and new views "
           "then fail. Run: weir config set topic {0} {1}",
           topic,
-          !schemas->event_value.empty() && !columns.has_keys ? "retention.ms=-1 retention.bytes=-1" : "cleanup.policy=compact"));
+          !schemas->event_value.empty() && !columns->has_keys ? "retention.ms=-1 retention.bytes=-1" : "cleanup.policy=compact"));
 }
 
 }  // namespace weir::engine

@@ -172,10 +172,9 @@ Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* r
     rest = rest.subspan(group.size());
     const bool agree = co_await wait_for_common_cut(group, Deadline::at(context_.env.executor.now() + kCommonCutWaitMax), stop);
     if (!agree) continue;
-    for (const CacheRead& one : group) {
-      const streams::JobStatus& status = one.job->status();
-      tables.push_back({one.read->name, one.job->view().pin(), status.bad_records, status.last_bad_record, status.issues});
-    }
+    for (const CacheRead& one : group)
+      tables.push_back({one.read->name, one.job->view().pin(), one.job->status().bad_records, one.job->status().last_bad_record,
+                        one.job->status().issues});
   }
   co_return tables;
 }

@@ -26,11 +26,13 @@ const codec::JsonValue* connect_fields(const codec::JsonValue& schema, std::stri
 }
 
 bool is_event_envelope(std::string_view event) {
-  const auto is_object = [&](std::string_view name) { return json_member(event, name).starts_with('{'); };
-  const std::string_view op = json_member(event, "op");
-  if (is_object("after") || is_object("before")) return !op.empty();
-  // Other events have no row, but still a field for it, or their source.
-  return op.size() == 3 && (is_object("source") || event.contains(R"("before":)"));
+  bool has_columns = false;  // a flattened row may have a column "op"
+  for (JsonMembers members(event); members.next();) {
+    const bool is_part = members.name() == "before" || members.name() == "after" || members.name() == "source";
+    if (is_part && members.value().starts_with('{')) return !json_member(event, "op").empty();
+    has_columns |= !is_part && members.name() != "op" && members.name() != "transaction" && !members.name().starts_with("ts_");
+  }
+  return !has_columns && !json_member(event, "op").empty();
 }
 
 FieldEncoding encoding_of_connect_type(const codec::JsonValue& type) {
