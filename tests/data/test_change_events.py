@@ -249,3 +249,11 @@ class ChangeEvents(EventsTest):
         change(6, fee=5, lap=1000)
         self.assert_says("laps_seen", "milliseconds or microseconds")
         self.assert_rows("ids_seen", ["6"])
+        options = ", time_unit = 'milliseconds', transaction_topic = 'db.transaction'"
+        self.node.query("DROP MATERIALIZED VIEW laps_seen")
+        self.create("fees", "(id int PRIMARY KEY, fee int, lap interval)", options, "CREATE OR REPLACE")
+        self.node.create_topic("db.transaction")
+        self.node.produce("db.transaction", [{"value": {"status": "END", "id": "t"}}])
+        change(7, fee=5, lap=None)
+        self.assert_rows("ids_seen", ["7"])
+        self.assertEqual(warnings("ids_seen"), "")
