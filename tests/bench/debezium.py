@@ -68,10 +68,10 @@ def mysql_options(node):
 
 
 @contextlib.contextmanager
-def running_debezium(node, server, tables, schemas=False):
+def running_debezium(node, server, tables, schemas=False, options=None):
     """Captures `tables` into the topics debezium.public.TABLE of `node`. Yields the worker's process.
 
-    `server` is a Postgres, or a Mysql whose database is named public.
+    `server` is a Postgres, or a Mysql whose database is named public. `options` override those of the connector.
     """
     is_postgres = isinstance(server, Postgres)
     worker = {
@@ -92,6 +92,7 @@ def running_debezium(node, server, tables, schemas=False):
         "topic.prefix": "debezium",
         "table.include.list": ",".join(f"public.{table}" for table in tables),
         **(postgres_options() if is_postgres else mysql_options(node)),
+        **(options or {}),
     }
     files = [
         write_properties(node.work / "worker.properties", worker),
