@@ -178,6 +178,11 @@ bool GroupConsumer::is_new_partition(const PartitionKey& key) const {
   return first != partitions_at_first_.end() && key.index.value() >= first->second;
 }
 
+void GroupConsumer::seek(const PartitionKey& partition, Start start) {
+  WEIR_ASSERT(member_.owned().contains(partition), partition.index);
+  consumer_.assign(partition.topic, partition.index, start);
+}
+
 CommittedOffsets GroupConsumer::positions() const {
   CommittedOffsets positions;
   for (const PartitionKey& key : member_.owned()) {

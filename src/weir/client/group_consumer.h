@@ -74,6 +74,9 @@ class GroupConsumer {
   Task<Result<void>> commit(Patience patience);
   Task<Result<void>> commit(CommittedOffsets offsets, Patience patience);
 
+  // From the next poll on. The partition must be owned.
+  void seek(const PartitionKey& partition, Start start);
+
   // Gives everything back, commits (with commits_by_itself) and leaves the group. Ends in any case; an error says that the
   // coordinator was not told in time, and will notice by itself.
   Task<Result<void>> close(Patience patience);

@@ -1,6 +1,7 @@
 // weir demo check.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/progress.h"
 #include "weir/demo/demo_session.h"
@@ -66,8 +67,8 @@ Task<Result<bool>> check(runtime::Environment& env, DemoSession& session, const 
   if (sql_kills > 0) fmt::print("kills: {} of the broker, {} of the SQL process\n", kills - sql_kills, sql_kills);
   if (verification->is_exact()) {
     fmt::print("exact: {} events, {} kills, {} events per second from the first event to verified results\n",
-               with_commas(producer.sent()), kills,
-               with_commas(static_cast<uint64_t>(static_cast<double>(producer.sent()) / seconds)));
+               count_text(producer.sent()), kills,
+               count_text(static_cast<uint64_t>(static_cast<double>(producer.sent()) / seconds)));
   }
   co_return verification->is_exact();
 }

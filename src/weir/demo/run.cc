@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/progress.h"
@@ -106,7 +107,7 @@ class LiveDemo {
   Task<Result<bool>> verify_warehouse() {
     if (!database_) co_return true;
     WEIR_CO_TRY(const uint64_t different, co_await database_->compare(kCatchUpMax, stop_));
-    fmt::print("compared: the warehouse table with {} orders in PostgreSQL\n", with_commas(database_->orders()));
+    fmt::print("compared: the warehouse table with {} orders in PostgreSQL\n", count_text(database_->orders()));
     if (different > 0) fmt::print("different: {} rows of weir_demo.revenue\n", different);
     co_return different == 0;
   }
@@ -114,7 +115,7 @@ class LiveDemo {
   Task<Result<bool>> run_live(EventProducer& producer) {
     began_ = executor_.now();
     WEIR_CO_CHECK(co_await send_due(producer));
-    print_status(fmt::format("loaded {} events for the last 30 minutes; now sending {} per second", with_commas(producer.sent()),
+    print_status(fmt::format("loaded {} events for the last 30 minutes; now sending {} per second", count_text(producer.sent()),
                              args_.rate));
     const std::optional<int64_t> length = demo_length_ms(args_);
     const Duration kill_after = length ? std::min<Duration>(kKillAfter, Duration(*length * 500'000)) : kKillAfter;
@@ -133,13 +134,13 @@ class LiveDemo {
         if (const auto mail = co_await newest_mail(env_, session_.node(), last_mail_)) print_status("email to " + *mail);
       }
       progress_.show_text(
-          fmt::format("{} events   {}   Ctrl-C to stop", with_commas(producer.sent()), session_.node().url("/dashboards/shop")),
+          fmt::format("{} events   {}   Ctrl-C to stop", count_text(producer.sent()), session_.node().url("/dashboards/shop")),
           executor_.now());
       (void)co_await runtime::sleep_until(executor_, executor_.now() + kTick, stop_);
     }
     progress_.finish();
     if (stop_.stop_requested()) {
-      fmt::print("\nstopped after {} events\n", with_commas(producer.sent()));
+      fmt::print("\nstopped after {} events\n", count_text(producer.sent()));
       co_return true;
     }
     print_status("verifying the views against the events sent");
@@ -147,7 +148,7 @@ class LiveDemo {
     print_verification(verification);
     WEIR_CO_TRY(const bool is_warehouse_exact, co_await verify_warehouse());
     const bool is_exact = verification.is_exact() && is_warehouse_exact;
-    if (is_exact) fmt::print("exact: {} events\n", with_commas(producer.sent()));
+    if (is_exact) fmt::print("exact: {} events\n", count_text(producer.sent()));
     co_return is_exact;
   }
 

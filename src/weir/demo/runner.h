@@ -10,8 +10,6 @@
 
 namespace weir::demo {
 
-// Formats a number with thousands separators, such as "1,234,567".
-std::string with_commas(uint64_t number);
 // Prints what was compared, and any differences.
 void print_verification(const Verification& verification);
 // Prints a line with the time since the start, and flushes the output.

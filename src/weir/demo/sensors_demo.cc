@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/base/bytes.h"
 #include "weir/base/prng.h"
 #include "weir/columnar/time/time_text.h"
@@ -118,7 +119,7 @@ Task<Result<bool>> run_sensors(runtime::Environment& env, DemoSession& session, 
     if (mail) print_status(elapsed, "email to " + *mail);
     (void)co_await runtime::sleep_until(env.executor, began + elapsed + 1s, stop);
   }
-  fmt::print("\nstopped after {} readings\n", with_commas(published));
+  fmt::print("\nstopped after {} readings\n", count_text(published));
   co_return true;
 }
 
