@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/is_among.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
 
@@ -26,13 +27,6 @@ Result<std::string> decoded_url_part(const UrlDialect& dialect, std::string_view
   return std::move(*decoded);
 }
 
-// Removes the text up to the first `separator`, and the separator, from `rest`.
-std::string_view take_until(std::string_view& rest, char separator) {
-  const std::string_view part = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-  return part;
-}
-
 Result<runtime::Endpoint> parse_url_host(const UrlDialect& dialect, std::string_view text) {
   std::string host(text);
   if (host.ends_with(']') || !host.contains(':')) host.append(":").append(dialect.default_port);
@@ -45,10 +39,10 @@ Result<runtime::Endpoint> parse_url_host(const UrlDialect& dialect, std::string_
 Result<void> apply_url_hosts(const UrlDialect& dialect, Address& address, std::string_view hosts) {
   const ptrdiff_t further = std::ranges::count(hosts, ',');
   if (further >= kUrlHostsMax) return invalid_url(dialect, fmt::format("it has more than {} hosts", kUrlHostsMax));
-  WEIR_TRY(address.at, parse_url_host(dialect, take_until(hosts, ',')));
+  WEIR_TRY(address.at, parse_url_host(dialect, take_part(hosts, ',')));
   address.further_hosts.resize(static_cast<size_t>(further));
   for (runtime::Endpoint& host : address.further_hosts) {
-    WEIR_TRY(host, parse_url_host(dialect, take_until(hosts, ',')));
+    WEIR_TRY(host, parse_url_host(dialect, take_part(hosts, ',')));
   }
   return {};
 }
@@ -102,18 +96,18 @@ Result<UrlParameters> parse_url(const UrlDialect& dialect, std::string_view url,
   into = {.at = {}, .user = "", .ssl_mode = SslMode::kPrefer};
   // The user comes first, so that no part of a password with an unescaped / or ? is taken for something else.
   if (query.contains('@')) {
-    const std::string_view user = take_until(query, '@');
+    const std::string_view user = take_part(query, '@');
     if (user.contains(':')) return invalid_url(dialect, kPasswordInUrl);
     if (user.contains('/') || query.contains('@')) return invalid_url(dialect, "write @ in a name or a parameter as %40");
     WEIR_TRY(into.user, decoded_url_part(dialect, user));
   }
-  std::string_view path = take_until(query, '?');
-  WEIR_CHECK(apply_url_hosts(dialect, into, take_until(path, '/')));
+  std::string_view path = take_part(query, '?');
+  WEIR_CHECK(apply_url_hosts(dialect, into, take_part(path, '/')));
   WEIR_TRY(into.database, decoded_url_part(dialect, path));
   UrlParameters further;
   while (!query.empty()) {
-    std::string_view encoded = take_until(query, '&');
-    const std::string_view name = take_until(encoded, '=');
+    std::string_view encoded = take_part(query, '&');
+    const std::string_view name = take_part(encoded, '=');
     WEIR_TRY(const std::string value, decoded_url_part(dialect, encoded));
     if (is_among(dialect.further_parameters, name))
       further.emplace_back(name, value);

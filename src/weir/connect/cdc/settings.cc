@@ -11,10 +11,26 @@ namespace weir::connect::cdc {
 namespace {
 
 // MySQL, whose names are folded, quotes them with backticks.
+std::string with_double_quotes(std::string_view text) {
+  std::string out;
+  bool is_quoted = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (is_quoted && text.substr(i).starts_with("``")) {
+      out += text[++i];
+    } else if (text[i] == '`') {
+      out += '"';
+      is_quoted = !is_quoted;
+    } else {
+      out.append(is_quoted && text[i] == '"' ? 2 : 1, text[i]);
+    }
+  }
+  return out;
+}
+
 Result<std::vector<postgres::TableName>> read_table_patterns(Options& options, std::string_view option, const std::string& schema,
                                                              bool folds_names) {
   WEIR_TRY(std::string text, options.required(option));
-  if (folds_names) std::ranges::replace(text, '`', '"');
+  if (folds_names) text = with_double_quotes(text);
   bool is_quoted = false;
   for (char& c : text) {
     if (c == '"') is_quoted = !is_quoted;
@@ -31,7 +47,7 @@ Result<std::vector<postgres::TableName>> read_table_patterns(Options& options, s
 Result<std::vector<postgres::TableName>> read_column_list(Options& options, std::string_view option, bool folds_names) {
   WEIR_TRY(std::string text, options.text(option));
   if (text.empty()) return {};
-  if (folds_names) std::ranges::replace_copy(ascii_lower(text), text.begin(), '`', '"');
+  if (folds_names) text = with_double_quotes(ascii_lower(text));
   auto columns = postgres::parse_table_names(text).value_or(std::vector<postgres::TableName>(1));
   for (const postgres::TableName& column : columns) {
     if (column.schema.empty()) return options.invalid(option, "expected a list such as 'orders.total, orders.due'");
