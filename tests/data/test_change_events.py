@@ -2,6 +2,7 @@
 
 import json
 import signal
+import time
 
 from support.node import NodeTest
 from test_source_formats import decimal_bytes, field
@@ -75,7 +76,7 @@ class ChangeEvents(EventsTest):
         self.change("checking", 1, 90, 1, order=1)
         self.change("savings", 1, 130, 1, order=3)
         assert_saved(100)
-        self.mark("END", 1, checking=2, savings=1, other=5)
+        self.mark("END", 1, timestamp=int(time.time() * 1000) - 300_000, checking=2, savings=1, other=5)
         assert_saved(100)
         self.node.restart()
         assert_saved(100)
@@ -89,7 +90,11 @@ class ChangeEvents(EventsTest):
         # A restarted connector repeats its records.
         self.mark("BEGIN", 1)
         self.change("savings", 1, 130, 1, order=3)
+        assert_saved(150)
+        self.node.restart()
+        assert_saved(150)
         self.mark("END", 1, checking=2, savings=1)
+        self.mark("END", 2, checking=1, savings=1)
         assert_saved(150)
         self.change("savings", 1, 150, 2, order=2)
         self.mark("END", 2, checking=1, savings=1)

@@ -1,6 +1,7 @@
 // The entry points of a partition that is a copy of another cluster's. The module `mirror` makes the decisions.
 #include "weir/metadata/mirrors.h"
 #include "weir/record/batch.h"
+#include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
 
 namespace weir::replication {

@@ -7,6 +7,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/connect/sink/target_history.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::connect {
 namespace {

@@ -11,6 +11,7 @@
 #include "weir/base/assert.h"
 #include "weir/engine/catalog/object_store.h"
 #include "weir/engine/catalog/privileges.h"
+#include "weir/engine/object_status.h"
 #include "weir/engine/system/cluster_samples.h"
 #include "weir/engine/system/firing_sampler.h"
 #include "weir/engine/system/object_samples.h"

@@ -213,10 +213,12 @@ void TopicConsumer::on_partition_error(const Error& error) {
   PartitionState& state = partitions_.at(partition);
   if (error.code() == ErrorCode::kUnknownTopicId) return fail_topic_recreated();
   if (error.code() == ErrorCode::kOffsetOutOfRange && scan_.needs_all_records && state.position.next == Offset(0))
-    return end(error.code(),
-               fmt::format("the first change events of topic \"{}\" were deleted, so rows would be missing. Turn off its "
-                           "retention, take a new snapshot, and replace the source with start = 'earliest'",
-                           scan_.topic));
+    return end(
+        error.code(),
+        fmt::format(
+            "the first change events of topic \"{}\" were deleted, so rows would be missing. Turn off its "
+            "retention, take a new snapshot, and replace the source with start = 'earliest'. Then REBUILD what has stopped",
+            scan_.topic));
   if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_fixed_position) {
     return end(error.code(), fmt::format("{}: unread records were deleted, or the log was truncated", error.message()));
   }

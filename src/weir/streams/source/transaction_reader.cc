@@ -2,8 +2,8 @@
 // of its transaction in each table, and the cut follows them once all have arrived. Partitions may be read in any order.
 #include <algorithm>
 #include <ranges>
-#include <set>
 
+#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/streams/decode/debezium_json.h"
@@ -52,9 +52,11 @@ class TransactionCuts {
     std::deque<Run>& runs = table.partitions.at(partition).runs;
     if (runs.empty() || runs.back().id != id) runs.push_back({id, {}});
     runs.back().end = record.offset.next();
+    const std::optional<int64_t> total_order = parse_integer<int64_t>(json_member(transaction, "total_order"));
+    runs.back().last_order = total_order.value_or(INT64_MAX);
     if (id == 0 || passed_.contains(id)) return;
     Events& events = table.events[id][partition];
-    const int64_t order = parse_integer<int64_t>(json_member(transaction, "total_order")).value_or(events.last_order + 1);
+    const int64_t order = total_order.value_or(events.last_order + 1);
     if (order > events.last_order) events = {events.count + 1, std::min(order, INT64_MAX - 1), record.offset.next()};
   }
 
@@ -82,10 +84,12 @@ class TransactionCuts {
   struct Run {        // consecutive records of one transaction
     Id id;
     Offset end;
+    int64_t last_order = 0;
   };
   struct Partition {
     Offset end;  // of the cut
     std::deque<Run> runs = {};
+    Run last = {};  // of the last transaction in the cut
   };
   struct Events {  // of a transaction in one partition, without those that the connector has repeated
     int64_t count = 0;
@@ -93,7 +97,7 @@ class TransactionCuts {
     Offset end = Offset(0);
   };
   struct Table {
-    std::vector<Partition> partitions;
+    std::deque<Partition> partitions;  // their addresses are stable
     std::map<Id, std::map<size_t, Events>> events;
     bool is_flattened = false;  // its events do not name their transaction
   };
@@ -130,36 +134,51 @@ class TransactionCuts {
   // Whether the missing events were filtered or compacted. Waiting alone proves nothing: a stopped connector will send them.
   bool is_overdue() const {
     constexpr TimestampMs kDeliveryMsMax = 60'000;
-    return ends_.front().began_earlier || ends_.front().time < started_at_ - kDeliveryMsMax ||
+    constexpr TimestampMs kOutageMsMax = 3'600'000;  // a restart must not end the wait for a connector that is down
+    return ends_.front().began_earlier || ends_.front().time < started_at_ - kOutageMsMax ||
            (ends_.size() > 1 && ends_[1].time < std::max<TimestampMs>(ends_.back().time, 0) - kDeliveryMsMax);
   }
 
   void pass(const End& end) {
     constexpr size_t kPassedIdsMax = 100'000;
     markers_ = end.offset.next();
-    if (passed_.insert(end.id).second) passed_in_order_.push_back(end.id);
-    for (; passed_in_order_.size() > kPassedIdsMax; passed_in_order_.pop_front()) passed_.erase(passed_in_order_.front());
+    if (passed_.try_emplace(end.id).second) passed_in_order_.push_back(end.id);
     for (auto& [topic, table] : tables_) {
-      for (const auto& [index, events] : table.events[end.id])
-        table.partitions[index].end = std::max(table.partitions[index].end, events.end);
+      for (const auto& [index, events] : table.events[end.id]) {
+        Partition& partition = table.partitions[index];
+        partition.end = std::max(partition.end, events.end);
+        partition.last = {end.id, events.end, events.last_order};
+        passed_[end.id].push_back(&partition);
+      }
       table.events.erase(end.id);
-      // A restarted connector repeats transactions. The tables are consistent again when it has reached the newest one.
-      pass_runs(table, end.id == passed_in_order_.back());
+      pass_runs(table, true);
     }
+    for (; passed_in_order_.size() > kPassedIdsMax; passed_in_order_.pop_front()) passed_.erase(passed_in_order_.front());
   }
 
-  void pass_runs(Table& table, bool passes_repetitions) {
-    const auto may_pass = [&](Id id) { return id == 0 || (passes_repetitions && passed_.contains(id)); };
-    for (auto& [end, runs] : table.partitions) {
-      for (; !runs.empty() && (runs.front().end <= end || may_pass(runs.front().id)); runs.pop_front())
-        end = std::max(end, runs.front().end);
+  // A restarted connector repeats transactions. A partition is consistent again when it has repeated its last event. The events
+  // that first arrive after their END was passed wait only for the next one.
+  void pass_runs(Table& table, bool passes_late_events) {
+    for (Partition& partition : table.partitions) {
+      bool is_repeating = false;
+      for (const Run& run : partition.runs) {
+        if (run.end <= partition.end) continue;
+        const auto passed = passed_.find(run.id);
+        if (run.id != 0 && passed == passed_.end()) break;
+        if (run.id != 0 && is_among(passed->second, &partition))
+          is_repeating = run.id != partition.last.id || run.last_order < partition.last.last_order;
+        else if (run.id != 0 && !passes_late_events)
+          break;
+        if (!is_repeating) partition.end = run.end;
+      }
+      while (!partition.runs.empty() && partition.runs.front().end <= partition.end) partition.runs.pop_front();
     }
   }
 
   const TimestampMs started_at_;
   std::map<std::string, Table> tables_;
   std::deque<End> ends_;
-  std::set<Id> passed_;
+  std::map<Id, std::vector<const Partition*>> passed_;  // with the partitions that had its events
   std::deque<Id> passed_in_order_;
   bool has_markers_ = false;
   bool is_waiting_ = false;

@@ -31,7 +31,7 @@ class MysqlSource final : public SourceConnector {
       TableProgress* const progress = stored == stored_.tables.end() ? nullptr : &*stored;
       tables.push_back(mysql_table_of(shown, settings, session_.server, table, progress).captured);
       if (progress == nullptr || new_unlisted_column(settings, table, tables.back()) == nullptr) continue;
-      WEIR_CO_TRY(const bool is_replaced, co_await is_replaced_ahead(table.name, patience.stop));
+      WEIR_CO_TRY(const bool is_replaced, co_await is_replaced_ahead(table.name, patience));
       progress->may_be_replaced = progress->may_be_replaced || is_replaced;
       tables.back() = mysql_table_of(shown, settings, session_.server, table, progress).captured;
     }
@@ -128,17 +128,17 @@ class MysqlSource final : public SourceConnector {
     // A replica may only be behind.
     const std::string message = fmt::format(
         "the server lacks transactions that the source has read, because it is behind, or was restored, failed over or replaced; "
-        "the "
-        "source is at {} and the server at {}; to read all tables again, set on_database_change = 'snapshot'",
+        "the source is at {} and the server at {}; to read all tables again, set on_database_change = 'snapshot'",
         stored_.gtids.text(), log_.position.text());
     co_return log_.is_read_only ? fail(ErrorCode::kUnavailable, message) : fail(SqlState::kObjectNotInPrerequisiteState, message);
   }
 
   // Whether the part of the log that the source has not read may replace the table.
-  Task<Result<bool>> is_replaced_ahead(postgres::TableName table, runtime::StopToken stop) {
+  Task<Result<bool>> is_replaced_ahead(postgres::TableName table, rpc::Patience patience) {
     if (has_other_history_ || !stored_.gtids.covers(purged_)) co_return true;
-    WEIR_CO_CHECK(co_await start_binlog(stored_.gtids, std::move(stop)));
+    WEIR_CO_CHECK(co_await start_binlog(stored_.gtids, patience.stop));
     bool is_replaced = false;
+    const auto has_time = [&] { return context_.env().executor.now() < patience.deadline.when; };
     const auto search = [&](const mysql::Event& event) {
       Bytes scratch;
       const auto query =
@@ -147,11 +147,13 @@ class MysqlSource final : public SourceConnector {
       for (const mysql::TableChange& change : statement.changes)
         is_replaced |= statement.kind == mysql::Statement::Kind::kOther && change.kind == mysql::TableChange::Kind::kRows &&
                        session_.server.affects(change, table);
-      return !is_replaced;
+      return !is_replaced && has_time();
     };
     WEIR_CO_TRY(const BinlogState now,
                 co_await read_binlog_state(session_.connection.get(), &session_.settings, &session_.listed));
     WEIR_CO_CHECK(co_await scan_binlog(session_.binlog.get(), now.end, search));
+    if (!has_time())
+      co_return fail(ErrorCode::kUnavailable, "the source must catch up before it can add columns to " + table.text());
     co_return is_replaced;
   }
 

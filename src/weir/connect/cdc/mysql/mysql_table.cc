@@ -51,8 +51,7 @@ Result<void> check_mysql_definition(const std::string& definition, const std::st
   if (accepts_cascades || !mysql::has_cascade(tokens)) return {};
   return unsupported(
       "one of its foreign keys has CASCADE or SET NULL, and the server does not log the changes that these make; use RESTRICT, "
-      "or "
-      "set on_cascade = 'ignore' if the referenced keys are never updated or deleted");
+      "or set on_cascade = 'ignore' if the referenced keys are never updated or deleted");
 }
 
 // For a statement: fails if excluded values may have another name now. `names` are those of all columns.
