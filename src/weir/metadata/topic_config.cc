@@ -156,6 +156,7 @@ TopicConfig effective_topic_config(const ConfigContext& context, const ConfigMap
   read.number("segment.jitter.ms", config.segment_jitter_ms);
   read.number("segment.ms", config.segment_ms);
   read.flag("unclean.leader.election.enable", config.unclean_leader_election);
+  config.flush_on_ack = flush_setting(read);
   return config;
 }
 

@@ -54,6 +54,7 @@ struct TopicConfig {
   int64_t segment_jitter_ms = 0;
   int64_t segment_ms = 604'800'000;
   bool unclean_leader_election = false;
+  FlushOnAck flush_on_ack = FlushOnAck::kAlways;
 
   friend bool operator==(const TopicConfig&, const TopicConfig&) = default;
 };
