@@ -10,6 +10,9 @@ namespace weir::client {
 
 namespace {
 
+// A worker stops reading a chunk ahead at this much memory. poll() reads the rest.
+constexpr size_t kReadAheadBytesMax = 8 << 20;
+
 std::string name_of(const PartitionKey& key) { return fmt::format("{}-{}", key.topic, key.index); }
 
 }  // namespace
@@ -36,7 +39,7 @@ void Consumer::assign(std::string topic, PartitionIndex partition, Start start) 
 void Consumer::unassign(const std::string& topic, PartitionIndex partition) {
   const auto found = places_.find(PartitionKey{topic, partition});
   if (found == places_.end()) return;
-  for (const Chunk& chunk : found->second->chunks) stock_bytes_ -= chunk.bytes.size();
+  for (const Chunk& chunk : found->second->chunks) stock_bytes_ -= chunk.stock_bytes;
   places_.erase(found);
 }
 
@@ -106,6 +109,7 @@ Task<Result<std::optional<ConsumedBatch>>> Consumer::poll(Patience patience) {
       }
       if (*batch) {
         last_polled_ = place.key;
+        returned_at_ = env_.executor.now();
         start_what_is_due();
         co_return std::move(*batch);
       }
@@ -115,24 +119,28 @@ Task<Result<std::optional<ConsumedBatch>>> Consumer::poll(Patience patience) {
       interrupted_ = false;
       co_return std::optional<ConsumedBatch>();
     }
-    const MonoTime until = std::min(patience.deadline.when, next_due());
+    // Records that have arrived are returned even if a worker takes longer than the deadline.
+    const bool is_reading = reading_ahead_ > 0;
+    const MonoTime until = is_reading ? next_due() : std::min(patience.deadline.when, next_due());
     const Result<void> woken = co_await news_.wait(env_.executor, Deadline::at(until), patience.stop);
     if (!woken && woken.error().code() == ErrorCode::kCancelled) co_return fail(ErrorCode::kCancelled);
-    if (!woken && env_.executor.now() >= patience.deadline.when) co_return std::optional<ConsumedBatch>();
+    if (!woken && !is_reading && env_.executor.now() >= patience.deadline.when) co_return std::optional<ConsumedBatch>();
   }
 }
 
 Result<std::optional<ConsumedBatch>> Consumer::next_batch(Place& place) {
   while (!place.chunks.empty() && !place.rests) {
     Chunk& chunk = place.chunks.front();
+    if (chunk.ahead != nullptr && !chunk.ahead->is_done) break;
+    const bool is_read = chunk.ahead != nullptr && !chunk.ahead->batches.empty();
     record::Batches batches(chunk.bytes.view().subspan(chunk.at));
     WEIR_TRY(const std::optional<record::AnyBatch> found, batches.next());
     if (!found) {
-      stock_bytes_ -= chunk.bytes.size();
+      stock_bytes_ -= chunk.stock_bytes;
       place.chunks.pop_front();
       continue;
     }
-    if (options_.checks_crc && !found->crc_matches()) {
+    if (options_.checks_crc && !is_read && !found->crc_matches()) {
       return fail(ErrorCode::kCorruptMessage, fmt::format("checksum mismatch in the batch at offset {}", *place.deliver_from));
     }
     const record::BatchView* v2 = found->v2();
@@ -142,9 +150,18 @@ Result<std::optional<ConsumedBatch>> Consumer::next_batch(Place& place) {
     const Offset from = *place.deliver_from;
     const bool has_records = !is_aborted(chunk, *v2) && !v2->is_control() && found->last_offset() >= from;
     ConsumedBatch out;
-    if (has_records) {
-      WEIR_TRY(out, read_batch(place, chunk.bytes.slice(chunk.at, found->size_bytes())));
+    if (is_read) {
+      out = std::move(chunk.ahead->batches.front());
+      chunk.ahead->batches.pop_front();
+    } else if (has_records) {
+      WEIR_CHECK(read_batch(*v2, codecs_, out));
     }
+    out.records.erase(out.records.begin(),
+                      has_records ? std::ranges::lower_bound(out.records, from, {}, &record::Record::offset) : out.records.end());
+    out.topic = place.key.topic;
+    out.partition = place.key.index;
+    out.leader_epoch = v2->leader_epoch();
+    out.bytes = chunk.bytes.slice(chunk.at, found->size_bytes());
     // Only now: a batch that cannot be read must not be committed as done.
     chunk.at += found->size_bytes();
     const int64_t present = has_records ? std::ssize(out.records) : v2->record_count();
@@ -156,22 +173,35 @@ Result<std::optional<ConsumedBatch>> Consumer::next_batch(Place& place) {
   return std::optional<ConsumedBatch>();
 }
 
-// The records of one batch from where we stand. Views into `scratch` survive moves: a moved vector keeps its block.
-Result<ConsumedBatch> Consumer::read_batch(const Place& place, SharedBytes bytes) {
-  WEIR_TRY(const record::BatchView view, record::BatchView::parse(bytes.view()));
-  ConsumedBatch out;
-  out.topic = place.key.topic;
-  out.partition = place.key.index;
-  out.leader_epoch = view.leader_epoch();
-  out.bytes = std::move(bytes);
-  WEIR_TRY(record::Records records, record::Records::open(view, codecs_, options_.batch_bytes_max, out.scratch));
-  out.records.reserve(static_cast<size_t>(view.record_count()));  // open() has checked the count against the size
-  for (;;) {
-    WEIR_TRY(const std::optional<record::Record> one, records.next());
-    if (!one) break;
-    if (one->offset >= *place.deliver_from) out.records.push_back(*one);
+// Sets the records of `out`. Views into `scratch` survive moves: a moved vector keeps its block.
+Result<void> Consumer::read_batch(const record::BatchView& view, codec::Codecs& codecs, ConsumedBatch& out) const {
+  WEIR_TRY(out.records, record::read_records(view, codecs, options_.batch_bytes_max, out.scratch));
+  return {};
+}
+
+Task<void> Consumer::read_ahead(Consumer* self, PartitionKey key, SharedBytes bytes, std::shared_ptr<ReadAhead> ahead) {
+  size_t memory = 0;
+  const auto read = [&] {
+    codec::Codecs codecs;
+    record::Batches batches(bytes.view());
+    for (auto found = batches.next(); found && *found && memory < kReadAheadBytesMax; found = batches.next()) {
+      ConsumedBatch out;
+      if ((*found)->v2() == nullptr || !(*found)->crc_matches() || !self->read_batch(*(*found)->v2(), codecs, out)) return;
+      memory += sizeof out + out.scratch.capacity() + out.records.capacity() * sizeof(record::Record);
+      ahead->batches.push_back(std::move(out));
+    }
+  };
+  co_await self->options_.workers->run(read);
+  ahead->is_done = true;
+  --self->reading_ahead_;
+  self->news_.notify_all();
+  const auto place = self->places_.find(key);
+  if (place == self->places_.end()) co_return;
+  for (Chunk& chunk : place->second->chunks) {
+    if (chunk.ahead != ahead) continue;
+    chunk.stock_bytes += memory;
+    self->stock_bytes_ += memory;
   }
-  return out;
 }
 
 // Keeps account of the transactions that the broker said were aborted. True for their records.

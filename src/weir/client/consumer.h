@@ -21,6 +21,7 @@
 #include "weir/codec/compression.h"
 #include "weir/record/record.h"
 #include "weir/runtime/event.h"
+#include "weir/runtime/worker_pool.h"
 
 namespace weir::client {
 
@@ -52,6 +53,8 @@ struct ConsumerOptions {
   // What the broker deleted before it was read is passed over, and told by take_gap(). Else that is kOffsetOutOfRange, or `reset`, as
   // is an offset behind the end in any case.
   bool passes_gaps = false;
+  // If not null, these threads verify, decompress and parse the batches of large responses. They outlive the consumer.
+  runtime::WorkerPool* workers = nullptr;
 };
 
 // Offsets that were deleted before they were read: from `first` to before `next`.
@@ -122,8 +125,15 @@ class Consumer {
   Task<void> close();
 
  private:
+  // The first batches of a chunk, as a worker has read them. It stops before a batch that has an error.
+  struct ReadAhead {
+    std::deque<ConsumedBatch> batches;
+    bool is_done = false;
+  };
   struct Chunk {
     SharedBytes bytes;
+    size_t stock_bytes = 0;  // what it has added to stock_bytes_
+    std::shared_ptr<ReadAhead> ahead;
     size_t at = 0;  // of the next batch
     std::vector<std::pair<Offset, ProducerId>> aborted;  // by first offset; those behind `at` are gone
     std::map<ProducerId, bool> aborting;
@@ -180,6 +190,7 @@ class Consumer {
   struct Round {
     std::vector<FetchSession::Wanted> wanted;  // by key
     std::map<PartitionKey, Asked> asked;       // the same
+    bool omits_backlog = false;                // a partition is left out only because its stock is full
     int16_t version_max = INT16_MAX;
     int16_t version = -1;                      // in which it was sent; none: it was not
   };
@@ -198,7 +209,8 @@ class Consumer {
   bool has_new_topic(Place& place, const Topic& topic);
   void again_later(Place& place, bool refresh);
   Result<std::optional<ConsumedBatch>> next_batch(Place& place);
-  Result<ConsumedBatch> read_batch(const Place& place, SharedBytes bytes);
+  Result<void> read_batch(const record::BatchView& view, codec::Codecs& codecs, ConsumedBatch& out) const;
+  static Task<void> read_ahead(Consumer* self, PartitionKey key, SharedBytes bytes, std::shared_ptr<ReadAhead> ahead);
   bool is_aborted(Chunk& chunk, const record::BatchView& batch) const;
 
   Cluster& cluster_;
@@ -209,10 +221,12 @@ class Consumer {
   std::map<PartitionKey, PlacePtr> places_;
   std::map<BrokerId, Fetcher> fetchers_;
   std::optional<PartitionKey> last_polled_;
+  MonoTime returned_at_;  // when poll last returned a batch
   std::optional<PartitionKey> failed_;
   std::optional<Error> trouble_;
   std::deque<Gap> gaps_;
   size_t stock_bytes_ = 0;
+  size_t reading_ahead_ = 0;  // chunks
   bool resolving_ = false;
   bool interrupted_ = false;
   rpc::Lane lane_;

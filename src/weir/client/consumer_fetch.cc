@@ -9,10 +9,14 @@
 namespace weir::client {
 
 namespace {
+// Smaller chunks are not worth a handoff to a worker.
+constexpr size_t kReadAheadBytesMin = 128 << 10;
+constexpr size_t kReadAheadChunksMax = 8;
 constexpr int kHalvingsMax = 16;
 constexpr int kAnswersBeforeDoubling = 16;
 constexpr int32_t kAskedBytesMin = 1 << 10;
 constexpr size_t kSmallResponseBytes = 256 << 10;  // a larger one may have had no room for some partitions
+constexpr Duration kBacklogWaitMin = 2ms;
 constexpr Duration kStallLogDelay = 10s;
 
 int32_t halved(int32_t bytes, int times) { return std::max(bytes >> times, std::min(bytes, kAskedBytesMin)); }
@@ -133,7 +137,9 @@ Task<void> Consumer::fetch_from(Consumer* self, BrokerId broker) {
 Consumer::Round Consumer::next_round(BrokerId broker, const Fetcher& fetcher) const {
   Round round;
   for (const auto& [key, place] : places_) {
-    if (place->leader != broker || !is_fetchable(*place)) continue;
+    if (place->leader != broker) continue;
+    round.omits_backlog = round.omits_backlog || (place->chunks.size() >= kChunksMax && !place->rests);
+    if (!is_fetchable(*place)) continue;
     FetchSession::Wanted& one = round.wanted.emplace_back(FetchSession::Wanted{key, place->topic_id, {}});
     one.partition.partition = key.index;
     one.partition.current_leader_epoch = place->leader_epoch;
@@ -181,7 +187,9 @@ Task<bool> Consumer::fetch_once(BrokerId broker, Fetcher& fetcher) {
 Task<Result<protocol::FetchResponse>> Consumer::ask(ConnectionPtr connection, Fetcher& fetcher, Round& round, Patience patience) {
   WEIR_CO_TRY(round.version, connection->version_of(protocol::ApiKey::kFetch, round.version_max));
   protocol::FetchRequest request;
-  request.max_wait_ms = static_cast<int32_t>(options_.wait_max / 1ms);
+  // The partitions with a backlog are not fetched until the broker responds, so it must not wait while their stock is being used.
+  const Duration unpolled = std::max(env_.executor.now() - returned_at_, kBacklogWaitMin);
+  request.max_wait_ms = static_cast<int32_t>((round.omits_backlog ? std::min(unpolled, options_.wait_max) : options_.wait_max) / 1ms);
   request.min_bytes = options_.bytes_min;
   request.max_bytes = halved(options_.bytes_max, fetcher.halvings);
   request.isolation_level = options_.read_committed ? 1 : 0;
@@ -316,7 +324,15 @@ void Consumer::take_records(Place& place, protocol::FetchResponse::PartitionData
     std::ranges::sort(chunk.aborted);
   }
   place.fetch_from = *next;
-  stock_bytes_ += chunk.bytes.size();
+  chunk.stock_bytes = chunk.bytes.size();
+  stock_bytes_ += chunk.stock_bytes;
+  // A consumer whose stock has been limited cannot afford the parsed records.
+  if (options_.workers != nullptr && chunk.bytes.size() >= kReadAheadBytesMin && reading_ahead_ < kReadAheadChunksMax &&
+      options_.prefetch_bytes >= ConsumerOptions().prefetch_bytes) {
+    chunk.ahead = std::make_shared<ReadAhead>();
+    ++reading_ahead_;
+    tasks_.spawn(&read_ahead, this, place.key, chunk.bytes, chunk.ahead);
+  }
   place.chunks.push_back(std::move(chunk));
 }
 

@@ -17,12 +17,13 @@ using runtime::Task;
 
 namespace {
 
-client::ConsumerOptions topic_consumer_options(const ScanRange& range) {
+client::ConsumerOptions topic_consumer_options(const ScanRange& range, runtime::WorkerPool* workers) {
   constexpr Duration kEndWait = 5ms;
   client::ConsumerOptions options;
   if (range.stops_at_log_end) options.wait_max = kEndWait;
   options.read_committed = true;
   options.keeps_to_its_log = true;
+  options.workers = workers;
   return options;
 }
 
@@ -32,11 +33,12 @@ size_t RecordSlice::bytes() const {
   return std::max(batch->bytes.size(), batch->scratch.size()) * records.size() / batch->records.size();
 }
 
-TopicConsumer::TopicConsumer(runtime::Environment& env, client::Cluster& cluster, TopicScan scan, const LogPositions& positions)
+TopicConsumer::TopicConsumer(runtime::Environment& env, client::Cluster& cluster, TopicScan scan, const LogPositions& positions,
+                             runtime::WorkerPool* workers)
     : env_(env),
       cluster_(cluster),
       scan_(std::move(scan)),
-      consumer_(cluster, topic_consumer_options(scan_.range)),
+      consumer_(cluster, topic_consumer_options(scan_.range, workers)),
       tasks_(env.executor) {
   for (const auto& [partition, position] : positions) {
     PartitionState& at = state(partition);

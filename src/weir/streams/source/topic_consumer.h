@@ -55,7 +55,8 @@ class TopicConsumer {
   static constexpr Duration kMetadataRefreshInterval = 2s;
   static constexpr Duration kMetadataRetryInterval = 1s;
 
-  TopicConsumer(runtime::Environment& env, client::Cluster& cluster, TopicScan scan, const LogPositions& positions);
+  TopicConsumer(runtime::Environment& env, client::Cluster& cluster, TopicScan scan, const LogPositions& positions,
+                runtime::WorkerPool* workers);
 
   const TopicScan& scan() const { return scan_; }
   void start();

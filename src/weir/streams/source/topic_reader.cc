@@ -89,7 +89,7 @@ void advance_until(const std::vector<RecordSlice>& rest, const std::vector<Recor
 TopicReader::TopicReader(TopicReaders& owner, const TopicScan& scan, TopicProgress start)
     : owner_(owner),
       env_(owner.environment()),
-      consumer_(env_, owner.cluster(), scan, start_positions(start)),
+      consumer_(env_, owner.cluster(), scan, start_positions(start), owner.workers()),
       progress_(std::move(start)),
       buffers_({.account_max = 0, .budget = owner.limits().budget}, {}),
       decode_tasks_(env_.executor) {
@@ -332,7 +332,7 @@ void TopicReader::deliver_round(std::span<const ChunkRecords> records, std::span
   for (const RecordSlice& slice : collected_) collected_bytes_ += slice.bytes();
 }
 
-// If all workers are busy, the shard decodes, so that a job with little work does not wait for those with much.
+// If all workers are busy, the shard decodes for a job that keeps up, so that it does not wait for those with a backlog.
 Task<void> TopicReader::decode(TopicReader* self, DecodeTask task) {
   runtime::WorkerPool* const workers = self->owner_.workers();
   TimeSlice time_slice(self->env_);
@@ -345,7 +345,7 @@ Task<void> TopicReader::decode(TopicReader* self, DecodeTask task) {
     decoded_bytes += task.chunks[next++]->memory_bytes;
   };
   while (has_next()) {
-    if (workers != nullptr && task.bytes >= kDecodeHandoffBytesMin && workers->has_idle_thread()) {
+    if (workers != nullptr && task.bytes >= kDecodeHandoffBytesMin && (self->expects_more_ || workers->has_idle_thread())) {
       const auto decode_rest = [&] {
         while (has_next()) decode_next();
       };
