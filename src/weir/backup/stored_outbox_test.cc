@@ -14,9 +14,9 @@ constexpr Uuid kRestoredTopic{2, 2};
 constexpr TimestampMs kOutboxTime = 5000;
 
 void store_epoch(streams::Outbox& outbox, uint64_t epoch, const std::vector<std::string>& values) {
-  outbox.begin(epoch);
+  outbox.begin(epoch, kOutboxTime);
   for (const std::string& value : values) outbox.add("", value);
-  while (outbox.prepare_step(kOutboxTime)) {
+  while (outbox.prepare_step()) {
   }
   outbox.on_durable(epoch);
 }

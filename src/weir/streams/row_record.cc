@@ -1,5 +1,7 @@
 #include "weir/streams/row_record.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
@@ -86,7 +88,38 @@ Result<std::string> key_fields(const columnar::Schema& schema, std::span<const s
   return std::string(object.substr(1, object.size() - 2));
 }
 
+void append_json_value(std::string& json, const columnar::Column& column, uint32_t row) {
+  const auto append_integer = [&](int64_t number) {
+    const fmt::format_int digits(number);
+    json.append(digits.data(), digits.size());
+  };
+  const auto needs_escape = [](char c) { return c == '"' || c == '\\' || static_cast<unsigned char>(c) < 0x20; };
+  const TypeKind kind = column.type.kind;
+  if (column.is_null(row)) {
+    json += "null";
+  } else if (kind == TypeKind::kBigint) {
+    append_integer(column.get<int64_t>(row));
+  } else if (kind == TypeKind::kInteger) {
+    append_integer(column.get<int32_t>(row));
+  } else if (kind == TypeKind::kText && std::ranges::count_if(column.text(row), needs_escape) == 0) {
+    (json += '"').append(column.text(row)) += '"';
+  } else {
+    json += record_json_of(column.value(row));
+  }
+}
+
 }  // namespace
+
+RecordJson::RecordJson(const columnar::Schema& schema, std::span<const size_t> columns) {
+  for (const size_t column : columns)
+    members_.push_back({column, (members_.empty() ? "" : ",") + codec::json_string(schema.fields[column].name) + ':'});
+}
+
+void RecordJson::append(std::string& json, const columnar::Batch& batch, uint32_t row) const {
+  json += '{';
+  for (const Member& member : members_) append_json_value(json += member.prefix, *batch.columns[member.column], row);
+  json += '}';
+}
 
 std::string record_json_of(const Value& value) {
   const auto* const bytes = std::get_if<std::string>(&value.datum);

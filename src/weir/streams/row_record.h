@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "weir/base/error.h"
 #include "weir/columnar/batch.h"
@@ -28,6 +29,20 @@ std::string record_value(const columnar::Schema& schema, std::span<const columna
 // it wrote.
 std::string table_record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
 std::string record_key(const columnar::Schema& schema, std::span<const columnar::Value> row, std::span<const size_t> key);
+
+// Writes columns of a batch as a JSON object, with the same result as record_value().
+class RecordJson {
+ public:
+  RecordJson(const columnar::Schema& schema, std::span<const size_t> columns);
+  void append(std::string& json, const columnar::Batch& batch, uint32_t row) const;
+
+ private:
+  struct Member {
+    size_t column;
+    std::string prefix;  // the text before the value
+  };
+  std::vector<Member> members_;
+};
 
 // Merges a record into one JSON object: the fields of its value, then those of its key. `value` is nullopt for a tombstone.
 // Errors: kInvalidArgument if the key does not match the key columns.

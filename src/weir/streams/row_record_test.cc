@@ -99,6 +99,30 @@ TEST(RowRecord, rows_round_trip) {
   }
 }
 
+// Property: a batch is written exactly like its values. Fails if a fast path escapes or prints a value differently.
+TEST(RowRecord, batches_are_written_like_values) {
+  Prng random(1);
+  columnar::Schema schema;
+  std::vector<size_t> all;
+  for (const Kind& kind : kKinds) {
+    all.push_back(all.size());
+    schema.fields.push_back({"a \"" + std::string(name_of(kind.type)), kind.type});
+  }
+  const RecordJson writer(schema, all);
+  for (int round = 0; round < 100; ++round) {
+    columnar::BatchBuilder builder(std::make_shared<const columnar::Schema>(schema));
+    std::vector<Value> row;
+    for (const size_t column : all) {
+      row.push_back(random.chance(20) ? Value{kKinds[column].type, {}} : any_value(random, kKinds[column]));
+      builder.column(column).add_value(row.back());
+    }
+    builder.end_row(1);
+    std::string json;
+    writer.append(json, builder.finish(), 0);
+    ASSERT_EQ(json, record_value(schema, row));
+  }
+}
+
 // Property: a NULL key is read back as NULL, whatever its type. Fails when a string column gets the key's JSON as its value.
 TEST(RowRecord, a_null_key_round_trips) {
   for (const Kind& kind : kKinds) {

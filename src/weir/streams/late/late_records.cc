@@ -85,14 +85,13 @@ void LateRecords::on_restored() {
   }
 }
 
-void LateRecords::begin_epoch(uint64_t epoch) {
+void LateRecords::begin_epoch(uint64_t epoch, TimestampMs now) {
   for (const auto& sink : sinks_) {
     BatchOutbox& outbox = *sink->batch_outbox();
-    outbox.begin(epoch);
+    outbox.begin(epoch, now);
     if (outbox.topic() && !outbox.notes().find(kLateTopicNote)) outbox.notes().put(kLateTopicNote, sink->definition().topic);
   }
-  for (OriginTracer::Letter& letter : tracer_.take_letters())
-    sinks_[letter.route]->batch_outbox()->add("", std::move(letter.packed));
+  for (const OriginTracer::Letter& letter : tracer_.take_letters()) sinks_[letter.route]->batch_outbox()->add("", letter.packed);
   for (size_t number = 0; number < tracer_.inputs().size(); ++number) {
     const OriginTracer::Input& input = tracer_.inputs()[number];
     if (input.log == nullptr || input.consumed == stored_position(number)) continue;
@@ -106,9 +105,8 @@ void LateRecords::begin_epoch(uint64_t epoch) {
 
 Step LateRecords::finish_epoch(const Frontier& at) {
   constexpr int64_t kUsPerMs = 1000;
-  if (!is_finishing_) begin_epoch(at.epoch);
-  is_finishing_ =
-      std::ranges::any_of(sinks_, [&](const auto& sink) { return sink->batch_outbox()->prepare_step(at.now / kUsPerMs); });
+  if (!is_finishing_) begin_epoch(at.epoch, at.now / kUsPerMs);
+  is_finishing_ = std::ranges::any_of(sinks_, [](const auto& sink) { return sink->batch_outbox()->prepare_step(); });
   return is_finishing_ ? Step::kMoreOutput : Step::kDone;
 }
 
@@ -126,7 +124,7 @@ size_t LateRecords::pending_bytes() const {
 
 void LateRecords::limit_buffers(size_t bytes) {
   tracer_.limit(std::min(bytes, kOriginBytesMax));
-  backlog_bytes_max_ = std::min(bytes, BatchOutbox::kInFlightBytesMax);
+  backlog_bytes_max_ = std::min(bytes, BatchOutbox::kBacklogBytes);
   for (const auto& sink : sinks_) sink->batch_outbox()->limit_in_flight(bytes);
 }
 

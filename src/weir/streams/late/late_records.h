@@ -54,7 +54,7 @@ class LateRecords final : public Dataflow {
     OriginLog* log;
     int64_t number;
   };
-  void begin_epoch(uint64_t epoch);
+  void begin_epoch(uint64_t epoch, TimestampMs now);
   int64_t stored_position(size_t input) const;
 
   const std::string name_;
@@ -63,7 +63,7 @@ class LateRecords final : public Dataflow {
   std::vector<std::unique_ptr<TopicSink>> sinks_;
   Table positions_{"late positions", Table::Order::kHashed};
   std::deque<UnsyncedPosition> unsynced_;
-  size_t backlog_bytes_max_ = BatchOutbox::kInFlightBytesMax;
+  size_t backlog_bytes_max_ = BatchOutbox::kBacklogBytes;
   bool is_finishing_ = false;
   const std::vector<std::string> no_inputs_;
   const std::vector<Batch> no_changes_;

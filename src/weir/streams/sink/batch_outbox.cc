@@ -14,7 +14,6 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kRecordsPerStep = 1000;
-constexpr size_t kRecordBytesPerStep = 4 << 20;
 
 PartitionIndex partition_of(std::string_view row) { return PartitionIndex(from_big_endian<int32_t>(row)); }
 ByteView batch_of(std::string_view row) { return as_bytes(row.substr(sizeof(int32_t))); }
@@ -45,9 +44,15 @@ void BatchOutbox::forget_topic() {
 
 void BatchOutbox::limit_in_flight(size_t bytes) { in_flight_bytes_max_ = std::clamp<size_t>(bytes, 1, kInFlightBytesMax); }
 
-void BatchOutbox::add(std::string key, std::optional<std::string> value) {
-  new_records_.push_back({std::move(key), std::move(value)});
-  new_record_bytes_ += new_record_bytes(new_records_.back().key, new_records_.back().value);
+size_t BatchOutbox::backlog_bytes() const {
+  return (waiting_.size() == 0 ? 0 : waiting_.bytes() + waiting_.spilled_bytes()) + bytes_in_flight_ -
+         std::min(bytes_in_flight_, kBacklogBytes);
+}
+
+// Waiting records are older, so a new record must not overtake them.
+void BatchOutbox::add(std::string_view key, std::optional<std::string_view> value) {
+  if (writer_ && waiting_.size() == 0 && has_room()) return append_record(key, value, now_);
+  waiting_.put(waiting_key(key), pending_row(now_, value));
 }
 
 void BatchOutbox::open(Writer writer) {
@@ -56,8 +61,9 @@ void BatchOutbox::open(Writer writer) {
   has_writer_update_ = true;
 }
 
-void BatchOutbox::begin(uint64_t epoch) {
+void BatchOutbox::begin(uint64_t epoch, TimestampMs now) {
   epoch_ = epoch;
+  now_ = now;
   has_writer_update_ = false;
   for (const Acknowledgement& one : std::exchange(acknowledged_, {})) {
     erase_batch(one.number);
@@ -94,15 +100,12 @@ void BatchOutbox::reassign_sequences(bool repartitions) {
   unsynced_.clear();
   ready_.clear();
   for (auto& [partition, batch] : batches) {
-    const auto at = static_cast<size_t>(partition.value());
-    if (repartitions || at >= sequences_.size()) {
+    if (repartitions || static_cast<size_t>(partition.value()) >= sequences_.size())
       append_records_of(batch);
-      continue;
-    }
-    record::set_producer(batch, writer_->identity.id, writer_->identity.epoch, sequences_[at]);
-    sequences_[at] = record::sequence_after(sequences_[at], record::BatchHeader::unchecked(batch).last_offset_delta() + 1);
-    store(partition, std::move(batch));
+    else
+      add_new_batch(partition, std::move(batch));
   }
+  store_new_batches();
 }
 
 void BatchOutbox::append_records_of(ByteView batch) {
@@ -122,26 +125,40 @@ void BatchOutbox::erase_batch(uint64_t number) {
   batches_.erase(key);
 }
 
-void BatchOutbox::store(PartitionIndex partition, Bytes batch) {
-  std::string row = big_endian(partition.value());
-  row += as_text(batch);
-  bytes_in_flight_ += row.size();
-  records_in_flight_ += records_of(row);
-  batches_.put(big_endian(next_number_), row);
-  unsynced_.push_back({epoch_, next_number_++, partition});
+void BatchOutbox::add_new_batch(PartitionIndex partition, Bytes batch) {
+  int32_t& sequence = sequences_[static_cast<size_t>(partition.value())];
+  record::set_producer(batch, writer_->identity.id, writer_->identity.epoch, sequence);
+  sequence = record::sequence_after(sequence, record::BatchHeader::unchecked(batch).last_offset_delta() + 1);
+  new_batch_bytes_ += batch.size();
+  new_batches_.emplace_back(partition, std::move(batch));
 }
 
-void BatchOutbox::add_to_waiting(const PendingRecord& record, TimestampMs now) {
-  waiting_.put(waiting_key(record.key), pending_row(now, record.value));
+void BatchOutbox::store_new_batches() {
+  while (!builders_.empty()) finish(builders_.begin()->first);
+  for (const auto& [partition, batch] : std::exchange(new_batches_, {})) {
+    const std::span<char> row = batches_.edit(big_endian(next_number_), sizeof(int32_t) + batch.size()).row;
+    std::ranges::copy(as_text(batch), std::ranges::copy(big_endian(partition.value()), row.begin()).out);
+    bytes_in_flight_ += row.size();
+    records_in_flight_ += records_of({row.data(), row.size()});
+    unsynced_.push_back({epoch_, next_number_++, partition});
+  }
+  new_batch_bytes_ = 0;
 }
 
-void BatchOutbox::append_to_batch(PendingRecord record, TimestampMs when) {
-  schema_ids_.apply(record.key, record.value);
-  const auto bytes = [](const std::optional<std::string>& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
-  if (records_ != OutboxRecords::kDeadLetters)
-    return append_to_batch(has_keys() ? std::optional(as_bytes(record.key)) : std::nullopt, bytes(record.value), {}, when);
-  const DeadLetter letter = unpack_dead_letter(*record.value);
-  append_to_batch(bytes(letter.key), bytes(letter.value), letter.header_views(), when);
+void BatchOutbox::append_record(std::string_view key, std::optional<std::string_view> value, TimestampMs when) {
+  const auto bytes = [](const auto& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
+  if (records_ == OutboxRecords::kDeadLetters) {
+    const DeadLetter letter = unpack_dead_letter(value.value_or(""));
+    return append_to_batch(bytes(letter.key), bytes(letter.value), letter.header_views(), when);
+  }
+  std::string key_with_id;
+  std::optional<std::string> value_with_id;
+  if (schema_ids_.key || schema_ids_.value) {
+    schema_ids_.apply(key_with_id = key, value_with_id = value);
+    key = key_with_id;
+    value = value_with_id;
+  }
+  append_to_batch(has_keys() ? std::optional(as_bytes(key)) : std::nullopt, bytes(value), {}, when);
 }
 
 void BatchOutbox::append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value,
@@ -158,20 +175,16 @@ void BatchOutbox::append_to_batch(std::optional<ByteView> key, std::optional<Byt
   auto& builder = builders_.try_emplace(partition, record::BatchOptions{}).first->second;
   const size_t before = builder.empty() ? 0 : builder.size_bytes();
   builder.add(when, key, value, headers);
-  bytes_in_builders_ += builder.size_bytes() - before;
+  new_batch_bytes_ += builder.size_bytes() - before;
 }
 
 void BatchOutbox::finish(PartitionIndex partition) {
   auto node = builders_.extract(partition);
   record::BatchBuilder& builder = node.mapped();
-  const int32_t records = builder.record_count();
-  bytes_in_builders_ -= builder.size_bytes();
+  new_batch_bytes_ -= builder.size_bytes();
   Result<Bytes> batch = std::move(builder).build(codecs_);
   WEIR_ASSERT(batch, batch.error().message());  // it is not compressed, and far below 2 GiB
-  int32_t& sequence = sequences_[static_cast<size_t>(partition.value())];
-  record::set_producer(*batch, writer_->identity.id, writer_->identity.epoch, sequence);
-  sequence = record::sequence_after(sequence, records);
-  store(partition, std::move(*batch));
+  add_new_batch(partition, std::move(*batch));
   if (!has_keys()) ++round_robin_;
 }
 
@@ -190,35 +203,20 @@ void BatchOutbox::drain_waiting() {
       cursor_ = key;
       return;
     }
-    PendingRow decoded = read_pending_row(row);
+    const PendingRow decoded = read_pending_row(row);
     waiting_.erase(key);
-    append_to_batch({std::string(record_key_of(key)), std::move(decoded.value)}, decoded.time);
+    append_record(record_key_of(key), decoded.value, decoded.time);
   }
   if (!taken.empty()) cursor_ = taken.back().first;
 }
 
-bool BatchOutbox::store_step(TimestampMs now) {
-  const size_t bytes_before = new_record_bytes_;
-  for (size_t i = 0; i < kRecordsPerStep && bytes_before - new_record_bytes_ < kRecordBytesPerStep && !new_records_.empty();
-       ++i) {
-    new_record_bytes_ -= new_record_bytes(new_records_.front().key, new_records_.front().value);
-    // Waiting records are older, so a new record must not overtake them.
-    if (writer_ && waiting_.size() == 0 && has_room())
-      append_to_batch(std::move(new_records_.front()), now);
-    else
-      add_to_waiting(new_records_.front(), now);
-    new_records_.pop_front();
-  }
-  return !new_records_.empty();
-}
-
-bool BatchOutbox::prepare_step(TimestampMs now) {
-  if (store_step(now)) return true;
+bool BatchOutbox::prepare_step() {
   if (writer_ && waiting_.size() > 0 && has_room()) {
     drain_waiting();
     return true;
   }
-  while (!builders_.empty()) finish(builders_.begin()->first);
+  store_new_batches();
+  waiting_records_ = waiting_.size();
   return false;
 }
 
@@ -241,13 +239,7 @@ void BatchOutbox::on_restored() {
     next_number_ = number + 1;
     return true;
   });
-  restore_sequence(waiting_);
-}
-
-size_t BatchOutbox::unsent() const {
-  size_t records = new_records_.size() + waiting_.size() + records_in_flight_;
-  for (const auto& [partition, builder] : builders_) records += static_cast<size_t>(builder.record_count());
-  return records;
+  restore_waiting(waiting_);
 }
 
 void BatchOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const {

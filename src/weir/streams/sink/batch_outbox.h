@@ -3,7 +3,7 @@
 //
 // Owner: TopicSink. An IdempotentSinkWriter sends the batches and reports the results, which take effect in the next epoch.
 //
-// Shard: runs on the job's shard.
+// Shard: see outbox.h.
 //
 // Invariants:
 // - A batch is released only when the epoch that created it is durable, and never changes while the topic may contain it.
@@ -34,17 +34,18 @@ namespace weir::streams {
 
 class BatchOutbox final : public Outbox {
  public:
-  static constexpr size_t kInFlightBytesMax = 8 << 20;
+  static constexpr size_t kInFlightBytesMax = 32 << 20;
+  // Batches beyond this size count as backlog, so that the job pauses before its records take the detour through `waiting`.
+  static constexpr size_t kBacklogBytes = 8 << 20;
   // The writer sends one batch of a partition per round trip, which can take longer than an epoch. While a partition has this
   // many to send, new records wait, and later form larger batches.
   static constexpr size_t kReadyBatchesMax = 16;
 
   explicit BatchOutbox(OutboxRecords records, const std::string& table_prefix = {});
 
-  void begin(uint64_t epoch) override;
-  void add(std::string key, std::optional<std::string> value) override;
-  bool store_step(TimestampMs now) override;
-  bool prepare_step(TimestampMs now) override;
+  void begin(uint64_t epoch, TimestampMs now) override;
+  void add(std::string_view key, std::optional<std::string_view> value) override;
+  bool prepare_step() override;
   std::vector<Table*> tables() override { return {&waiting_, &batches_, &metadata_}; }
   std::vector<Table*> spillable_tables() override { return {&waiting_}; }
   Table& notes() override { return metadata_; }
@@ -52,11 +53,11 @@ class BatchOutbox final : public Outbox {
   bool needs_sync() const override { return !unsynced_.empty(); }
   void on_durable(uint64_t epoch) override;
   bool needs_epoch() const override { return has_writer_update_ || (writer_ && waiting_.size() > 0 && has_room()); }
-  size_t unsent() const override;
+  size_t unsent() const override { return waiting_records_ + records_in_flight_; }
   void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
-  size_t pending_bytes() const override { return new_record_bytes_ + bytes_in_builders_; }
+  size_t pending_bytes() const override { return new_batch_bytes_; }
   void limit_in_flight(size_t bytes) override;
-  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes() + waiting_.spilled_bytes(); }
+  size_t backlog_bytes() const override;
   uint64_t acknowledgements() const override { return acknowledgements_; }
   // Makes the unsent records go to whichever topic the writer opens. Call it after on_restored(), before the writer starts.
   void forget_topic();
@@ -91,10 +92,6 @@ class BatchOutbox final : public Outbox {
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
  private:
-  struct PendingRecord {
-    std::string key;
-    std::optional<std::string> value;  // nullopt for a tombstone
-  };
   struct UnsyncedBatch {
     uint64_t epoch;
     uint64_t number;
@@ -105,14 +102,15 @@ class BatchOutbox final : public Outbox {
     PartitionIndex partition;
     Offset next_offset;
   };
-  bool has_room() const { return !is_writer_behind_ && bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
-  void add_to_waiting(const PendingRecord& record, TimestampMs now);
-  void append_to_batch(PendingRecord record, TimestampMs when);
+  bool has_room() const { return !is_writer_behind_ && bytes_in_flight_ + new_batch_bytes_ < in_flight_bytes_max_; }
+  void append_record(std::string_view key, std::optional<std::string_view> value, TimestampMs when);
   void append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value, std::span<const record::Header> headers,
                        TimestampMs when);
   void drain_waiting();
   void finish(PartitionIndex partition);
-  void store(PartitionIndex partition, Bytes batch);
+  // Gives the batch its producer and its sequence numbers.
+  void add_new_batch(PartitionIndex partition, Bytes batch);
+  void store_new_batches();
   void erase_batch(uint64_t number);
   void reassign_sequences(bool repartitions);
   void append_records_of(ByteView batch);
@@ -122,17 +120,15 @@ class BatchOutbox final : public Outbox {
   Table batches_;
   Table metadata_;
 
-  std::deque<PendingRecord> new_records_;  // the records added in this epoch
-  size_t new_record_bytes_ = 0;
   std::string cursor_;  // the next key to take from `waiting`, so that no key starves
   uint64_t next_number_ = 1;
-  uint64_t epoch_ = 0;
 
   std::optional<Writer> writer_;
   std::vector<int32_t> sequences_;  // the next sequence number of each partition
   size_t round_robin_ = 0;          // the partition for records without a key
   std::map<PartitionIndex, record::BatchBuilder> builders_;
-  size_t bytes_in_builders_ = 0;
+  std::vector<std::pair<PartitionIndex, Bytes>> new_batches_;  // of this epoch
+  size_t new_batch_bytes_ = 0;                                 // of those and of the builders
   size_t bytes_in_flight_ = 0;
   size_t in_flight_bytes_max_ = kInFlightBytesMax;
   bool is_writer_behind_ = false;  // by kReadyBatchesMax, at the start of the epoch

@@ -3,7 +3,7 @@
 //
 // Owner: TopicSink. A SinkWriter sends the records, and its results take effect in the next epoch.
 //
-// Shard: runs on the job's shard.
+// Shard: runs on the job's shard, except for add(), which touches nothing that the writer or the status reads.
 #pragma once
 
 #include <cstdint>
@@ -33,14 +33,12 @@ class Outbox {
   // Sets the IDs that are written into the records when they leave the outbox. Call it before the writer starts.
   void set_schema_ids(SchemaIds ids) { schema_ids_ = ids; }
 
-  // begin() applies the writer's results at the start of an epoch; add() then appends the records of that epoch.
-  virtual void begin(uint64_t epoch) = 0;
-  virtual void add(std::string key, std::optional<std::string> value) = 0;
-  // Moves some of the added records to the tables. Returns true if more are left. More records may be added afterwards.
-  virtual bool store_step(TimestampMs now) = 0;
-  // Performs one step of preparing the records for sending, with `now` as their timestamp. Returns true if more steps are needed
-  // before the epoch may end.
-  virtual bool prepare_step(TimestampMs now) = 0;
+  // begin() applies the writer's results at the start of an epoch; add() then appends the records of that epoch, with `now` as
+  // their timestamp.
+  virtual void begin(uint64_t epoch, TimestampMs now) = 0;
+  virtual void add(std::string_view key, std::optional<std::string_view> value) = 0;
+  // Performs one step of preparing the records for sending. Returns true if more steps are needed before the epoch may end.
+  virtual bool prepare_step() = 0;
 
   virtual std::vector<Table*> tables() = 0;
   virtual std::vector<Table*> spillable_tables() = 0;
@@ -51,13 +49,13 @@ class Outbox {
   virtual void on_durable(uint64_t epoch) = 0;
   // Whether the writer has reported a result, or there is room for waiting records.
   virtual bool needs_epoch() const = 0;
-  // The number of records whose acknowledgement has not been applied yet.
+  // The number of records of finished epochs whose acknowledgement has not been applied yet.
   virtual size_t unsent() const = 0;
   // Visits the keys of those records, possibly more than once. Only for keyed records, and only between two epochs.
   virtual void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const = 0;
 
   // The memory used outside the tables.
-  virtual size_t pending_bytes() const = 0;
+  virtual size_t pending_bytes() const { return 0; }
   // Limits the size of the records in flight.
   virtual void limit_in_flight(size_t bytes) {}
   // The size of the records that are queued behind those in flight.
@@ -68,13 +66,14 @@ class Outbox {
  protected:
   bool has_keys() const { return records_ == OutboxRecords::kNewestOfKey || records_ == OutboxRecords::kAllOfKey; }
   // The key of a record in the table of waiting records: `key`, or a sequence number followed by `key`. And the reverse.
-  std::string waiting_key(const std::string& key) {
-    return records_ == OutboxRecords::kNewestOfKey ? key : big_endian(next_record_++) + key;
+  std::string waiting_key(std::string_view key) {
+    return (records_ == OutboxRecords::kNewestOfKey ? std::string() : big_endian(next_record_++)).append(key);
   }
   std::string_view record_key_of(std::string_view waiting_key) const {
     return records_ == OutboxRecords::kNewestOfKey ? waiting_key : waiting_key.substr(sizeof next_record_);
   }
-  void restore_sequence(const Table& waiting) {
+  void restore_waiting(const Table& waiting) {
+    waiting_records_ = waiting.size();
     if (records_ == OutboxRecords::kNewestOfKey) return;
     waiting.scan_back(big_endian(UINT64_MAX), [&](std::string_view key, std::string_view) {
       next_record_ = from_big_endian<uint64_t>(key) + 1;
@@ -84,6 +83,9 @@ class Outbox {
 
   const OutboxRecords records_;
   SchemaIds schema_ids_;
+  uint64_t epoch_ = 0;
+  TimestampMs now_ = 0;
+  size_t waiting_records_ = 0;  // at the end of the last epoch
 
  private:
   uint64_t next_record_ = 0;

@@ -23,18 +23,13 @@ T from_big_endian(std::string_view bytes) {
   return load_be<T>(reinterpret_cast<const std::byte*>(bytes.data()));
 }
 
-// The memory of a record that is not in a table yet.
-inline size_t new_record_bytes(const std::string& key, const std::optional<std::string>& value) {
-  return 2 * sizeof(std::string) + key.size() + (value ? value->capacity() : 0);
-}
-
 // A waiting record, encoded as timestamp, '+' or '-', value.
 struct PendingRow {
   TimestampMs time;
   std::optional<std::string> value;  // nullopt for a tombstone
 };
-inline std::string pending_row(TimestampMs time, const std::optional<std::string>& value) {
-  return big_endian(time) + (value ? "+" + *value : "-");
+inline std::string pending_row(TimestampMs time, std::optional<std::string_view> value) {
+  return big_endian(time).append(value ? "+" : "-").append(value.value_or(""));
 }
 inline PendingRow read_pending_row(std::string_view row) {
   const auto time = from_big_endian<TimestampMs>(row);

@@ -9,7 +9,6 @@
 #include "weir/schema/schema.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/encode/row_encoder.h"
-#include "weir/streams/row_record.h"
 #include "weir/streams/sink/key_compatibility.h"
 #include "weir/streams/sink/key_tracking.h"
 #include "weir/streams/source/source_columns.h"
@@ -21,16 +20,11 @@ namespace {
 constexpr size_t kSinkKeysPerStep = 4096;
 constexpr size_t kSinkBytesPerStep = 4 << 20;
 
-// The memory of a key or a value in changed_.
-size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
-
 // Tracked keys lack their schema ID, so only a sink with the same ID can delete them. Empty if the keys have no ID.
 std::string registered_key_text(const SinkDefinition& sink) {
   if (sink.encoder == nullptr || sink.encoder->key_schema().schema == nullptr) return {};
   return sink.encoder->format().registry.url + " " + sink.encoder->key_schema().schema->text();
 }
-
-bool writes_change_events(const SinkDefinition& sink) { return sink.encoder != nullptr && sink.encoder->writes_change_events(); }
 
 OutboxRecords outbox_records_of(const SinkDefinition& sink) {
   if (sink.writes_dead_letters) return OutboxRecords::kDeadLetters;
@@ -172,26 +166,30 @@ bool TopicSink::inherit(const TopicSink& replaced) {
 }
 
 size_t TopicSink::pending_bytes() const {
-  return graph_.pending_bytes() + result_bytes_ + changed_bytes_ + outbox_->pending_bytes();
+  return graph_.pending_bytes() + result_bytes_ + changed_.bytes() + outbox_->pending_bytes();
 }
 
 // With a key, a later record replaces a waiting one, so a longer backlog means fewer records to send.
 void TopicSink::limit_buffers(size_t bytes) {
   outbox_->limit_in_flight(bytes);
-  backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, BatchOutbox::kInFlightBytesMax);
+  backlog_max_bytes_ = definition_.key ? bytes : std::min(bytes, BatchOutbox::kBacklogBytes);
 }
 
 void TopicSink::release_state() {
   graph_.release_state();
   results_.clear();
   next_result_row_ = 0;
-  changed_.clear();
-  result_bytes_ = changed_bytes_ = 0;
+  std::exchange(changed_, {});
+  result_bytes_ = 0;
 }
 
 std::optional<uint64_t> TopicSink::backlog_progress() const {
   if (outbox_->backlog_bytes() <= backlog_max_bytes_) return std::nullopt;
   return outbox_->acknowledgements();
+}
+
+WorkerCalls TopicSink::worker_calls() const {
+  return stage_ == Stage::kGraph || stage_ == Stage::kKeys ? WorkerCalls::kChangeAndFinish : WorkerCalls::kChange;
 }
 
 Step TopicSink::change(size_t input, const Batch& delta) {
@@ -201,51 +199,24 @@ Step TopicSink::change(size_t input, const Batch& delta) {
   return Step::kDone;
 }
 
-Result<std::string> TopicSink::encode_value(std::span<const columnar::Value> row) const {
-  if (definition_.writes_dead_letters) return text_of(row.front());
-  if (definition_.text) return text_of(row[*definition_.text]);
-  if (definition_.encoder == nullptr) return record_value(*definition_.plan->schema, row);
-  Result<std::string> value = definition_.encoder->value(row);
-  if (!value || definition_.key || !writes_change_events(definition_)) return value;
-  return definition_.encoder->change_event("c", {}, *value, now_ms_);
-}
-
 bool TopicSink::add_changes(const Batch& delta, size_t& bytes) {
-  std::vector<columnar::Value> row(delta.columns.size());
   while (next_result_row_ < delta.rows) {
     if (bytes >= kSinkBytesPerStep) return false;
-    const uint32_t i = next_result_row_++;
+    const int64_t weight = delta.weight(next_result_row_);
     ++result_rows_;
-    for (size_t column = 0; column < row.size(); ++column) row[column] = delta.columns[column]->value(i);
-    const int64_t weight = delta.weight(i);
-    Result<std::string> encoded = encode_value(row);
-    Result<std::string> key;
-    if (const auto& columns = definition_.record_key())
-      key = definition_.encoder != nullptr ? definition_.encoder->key(row) : record_key(*definition_.plan->schema, row, *columns);
-    if (!encoded || !key) {
-      unencodable_ = {unencodable_.count + weight, (encoded ? key : encoded).error().message()};
+    if (const Result<void> encoded = record_.encode(delta, next_result_row_++, now_ms_); !encoded) {
+      unencodable_ = {unencodable_.count + weight, encoded.error().message()};
       continue;
     }
-    std::string& value = *encoded;
-    bytes += value.size();
-    if (!definition_.key) {
-      if (weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted
-      if (!charge_memory(sink_change_bytes(value), static_cast<uint64_t>(weight))) break;
-      for (int64_t copy = 0; copy < weight; ++copy) outbox_->add(*key, value);
-      records_ += static_cast<uint64_t>(weight);
+    bytes += record_.value().size();
+    if (!definition_.key && weight <= 0) continue;  // a replaced upstream view retracts rows, but records cannot be retracted
+    if (!charge_memory(kMapEntryBytes + record_.value().size(), definition_.key ? 1 : static_cast<uint64_t>(weight))) break;
+    if (definition_.key) {
+      changed_.add(record_.key(), record_.value(), weight);
       continue;
     }
-    if (!charge_memory(sink_change_bytes(value))) break;
-    const auto [change, is_new] = changed_.try_emplace(std::move(*key));
-    if (is_new) changed_bytes_ += sink_change_bytes(change->first);
-    auto& values = change->second;
-    const auto known = std::ranges::find(values, value, &std::pair<std::string, int64_t>::first);
-    if (known != values.end()) {
-      known->second += weight;
-      continue;
-    }
-    changed_bytes_ += sink_change_bytes(value);
-    values.emplace_back(std::move(value), weight);
+    for (int64_t copy = 0; copy < weight; ++copy) outbox_->add(record_.key(), record_.value());
+    records_ += static_cast<uint64_t>(weight);
   }
   next_result_row_ = 0;
   return true;
@@ -254,7 +225,7 @@ bool TopicSink::add_changes(const Batch& delta, size_t& bytes) {
 Step TopicSink::finish_graph_epoch(const Frontier& at) {
   if (results_.empty() && graph_.is_releasing()) {
     may_spill_outbox_ = true;
-    if (emit_keyed_changes() == Step::kMoreOutput || outbox_->store_step(now_ms_)) return Step::kMoreOutput;
+    if (emit_keyed_changes() == Step::kMoreOutput) return Step::kMoreOutput;
   }
   if (results_.empty() && !is_graph_finished_) {
     Output out;
@@ -268,7 +239,7 @@ Step TopicSink::finish_graph_epoch(const Frontier& at) {
   for (size_t rows = 0; !results_.empty() && rows < columnar::kBatchRowsMax; results_.pop_front()) {
     if (is_end_of_state(results_.front())) {
       may_spill_outbox_ = may_spill_outbox_ || outbox_->backlog_bytes() > backlog_max_bytes_;
-      if (emit_keyed_changes() == Step::kMoreOutput || outbox_->store_step(now_ms_)) return Step::kMoreOutput;
+      if (emit_keyed_changes() == Step::kMoreOutput) return Step::kMoreOutput;
     }
     rows += results_.front().rows;
     if (!add_changes(results_.front(), bytes)) return Step::kMoreOutput;
@@ -277,39 +248,32 @@ Step TopicSink::finish_graph_epoch(const Frontier& at) {
   return results_.empty() && std::exchange(is_graph_finished_, false) ? Step::kDone : Step::kMoreOutput;
 }
 
-void TopicSink::emit_change(std::string key, const std::string* before, std::string* after) {
-  if (after == nullptr && definition_.keeps_deleted_rows) return;
-  if (!writes_change_events(definition_))
-    return outbox_->add(std::move(key), after == nullptr ? std::nullopt : std::optional(std::move(*after)));
-  const auto row = [](const std::string* json) { return json == nullptr ? std::string_view() : *json; };
-  const std::string_view operation = after == nullptr ? "d" : before == nullptr ? "c" : "u";
-  outbox_->add(key, definition_.encoder->change_event(operation, row(before), row(after), now_ms_));
-  if (after == nullptr) outbox_->add(std::move(key), std::nullopt);
+void TopicSink::emit_change(const KeyedChanges::Change& change) {
+  if (!change.after && definition_.keeps_deleted_rows) return;
+  if (!writes_change_events(definition_)) return outbox_->add(change.key, change.after);
+  const std::string_view operation = !change.after ? "d" : !change.before ? "c" : "u";
+  outbox_->add(change.key,
+               definition_.encoder->change_event(operation, change.before.value_or(""), change.after.value_or(""), now_ms_));
+  if (!change.after) outbox_->add(change.key, std::nullopt);
 }
 
 Step TopicSink::emit_keyed_changes() {
-  for (size_t keys = 0; !changed_.empty(); ++keys) {
-    if (keys == kSinkKeysPerStep) return Step::kMoreOutput;
-    auto change = changed_.extract(changed_.begin());
-    auto& values = change.mapped();
-    changed_bytes_ -= sink_change_bytes(change.key());
-    for (const auto& one : values) changed_bytes_ -= sink_change_bytes(one.first);
-    std::erase_if(values, [](const auto& one) { return one.second == 0; });
-    if (values.empty()) continue;
-    const auto now = std::ranges::find_if(values, [](const auto& one) { return one.second > 0; });
-    const auto was = std::ranges::find_if(values, [](const auto& one) { return one.second < 0; });
+  size_t bytes = 0;
+  for (size_t keys = 0; keys < kSinkKeysPerStep && bytes < kSinkBytesPerStep; ++keys) {
+    const std::optional<KeyedChanges::Change> change = changed_.take();
+    if (!change) return Step::kDone;
     ++records_;
-    keys_.track(change.key(), now == values.end());
-    emit_change(std::move(change.key()), was == values.end() ? nullptr : &was->first,
-                now == values.end() ? nullptr : &now->first);
+    bytes += change->after.value_or("").size();
+    keys_.track(change->key, !change->after);
+    emit_change(*change);
   }
-  return Step::kDone;
+  return Step::kMoreOutput;
 }
 
 // Each epoch deletes as many keys as fit into the backlog.
 Step TopicSink::delete_stale_keys() {
   if (!should_delete_stale_keys() || outbox_->pending_bytes() > backlog_max_bytes_) return Step::kDone;
-  keys_.take_stale([&](std::string_view key) { emit_change(std::string(key), nullptr, nullptr); });
+  keys_.take_stale([&](std::string_view key) { emit_change({key}); });
   return Step::kMoreOutput;
 }
 
@@ -320,10 +284,10 @@ Step TopicSink::finish_epoch(const Frontier& at) {
       initialize();
       is_held_ = at.is_held;
       may_spill_outbox_ = may_spill_outbox_ && std::ranges::any_of(outbox_->spillable_tables(), &Table::size);
-      outbox_->begin(at.epoch);
       now_ms_ = at.now / kUsPerMs;
+      outbox_->begin(at.epoch, now_ms_);
       stage_ = Stage::kGraph;
-      [[fallthrough]];
+      return Step::kMoreOutput;
     case Stage::kGraph:
       if (finish_graph_epoch(at) == Step::kMoreOutput || is_memory_denied()) return Step::kMoreOutput;
       stage_ = Stage::kKeys;
@@ -331,13 +295,13 @@ Step TopicSink::finish_epoch(const Frontier& at) {
     case Stage::kKeys:
       if (emit_keyed_changes() == Step::kMoreOutput) return Step::kMoreOutput;
       stage_ = Stage::kStaleKeys;
-      [[fallthrough]];
+      return Step::kMoreOutput;
     case Stage::kStaleKeys:
       if (delete_stale_keys() == Step::kMoreOutput) return Step::kMoreOutput;
       stage_ = Stage::kRecords;
       [[fallthrough]];
     case Stage::kRecords:
-      if (outbox_->prepare_step(now_ms_)) return Step::kMoreOutput;
+      if (outbox_->prepare_step()) return Step::kMoreOutput;
       stage_ = Stage::kBegin;
   }
   return Step::kDone;

@@ -9,26 +9,26 @@
 //
 // Owner: the job. A SinkWriter sends its records.
 //
-// Shard: runs on the job's shard.
+// Shard: the graph and the encoding of records may run on a worker. The first and the last steps of an epoch do not.
 //
 // Format: see streams/row_record.h and encode/row_encoder.h. The timestamp of a record is the wall-clock time at the end of its
 // epoch.
 #pragma once
 
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "weir/streams/graph.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/sink/batch_outbox.h"
+#include "weir/streams/sink/keyed_changes.h"
 #include "weir/streams/sink/output_notes.h"
 #include "weir/streams/sink/sink_definition.h"
 #include "weir/streams/sink/sink_keys.h"
+#include "weir/streams/sink/sink_record.h"
 #include "weir/streams/sink/txn_outbox.h"
 
 namespace weir::streams {
@@ -65,7 +65,7 @@ class TopicSink final : public Dataflow {
   IdleDefault idle_default() const override { return definition_.idle_default; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
-  WorkerCalls worker_calls() const override { return WorkerCalls::kChange; }
+  WorkerCalls worker_calls() const override;
   Step change(size_t input, const Batch& delta) override;
   Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override { return no_changes_; }
@@ -93,9 +93,8 @@ class TopicSink final : public Dataflow {
   Step finish_graph_epoch(const Frontier& at);
   // Continues at next_result_row_, and adds the size of the values to `bytes`. Returns false if the step is full before the end.
   bool add_changes(const Batch& delta, size_t& bytes);
-  Result<std::string> encode_value(std::span<const columnar::Value> row) const;
-  // Adds the records for a change of one key. An absent row is null.
-  void emit_change(std::string key, const std::string* before, std::string* after);
+  // Adds the records for a change of one key.
+  void emit_change(const KeyedChanges::Change& change);
   // Performs one step of stage kKeys.
   Step emit_keyed_changes();
   bool should_delete_stale_keys() const { return has_caught_up_ && !is_held_ && keys_.stale() > 0 && !backlog_progress(); }
@@ -124,9 +123,8 @@ class TopicSink final : public Dataflow {
   size_t result_bytes_ = 0;
   bool is_graph_finished_ = false;
   size_t backlog_max_bytes_ = SIZE_MAX;
-  // The changes of this epoch: for each key, the net weight of each value.
-  std::map<std::string, std::vector<std::pair<std::string, int64_t>>> changed_;
-  size_t changed_bytes_ = 0;
+  SinkRecord record_{definition_};
+  KeyedChanges changed_;
   TimestampMs now_ms_ = 0;  // of this epoch
   // Since the start.
   DroppedRows unencodable_;

@@ -164,9 +164,9 @@ TEST(BatchOutbox, merges_epochs_for_a_slow_writer) {
   size_t sent = 0;
   for (size_t epoch = 0; epoch < 2 * kRecords; ++epoch) {
     if (epoch < kRecords || outbox.needs_epoch()) {
-      outbox.begin(epoch);
+      outbox.begin(epoch, 0);
       if (epoch < kRecords) outbox.add("", std::to_string(epoch));
-      while (outbox.prepare_step(0)) {
+      while (outbox.prepare_step()) {
       }
       outbox.on_durable(epoch);
     }

@@ -9,14 +9,12 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kTxnRecordsPerStep = 1000;
-constexpr size_t kTxnRecordBytesPerStep = 4 << 20;
 constexpr std::string_view kTransactionKey = "load";
 
 }  // namespace
 
-void TxnOutbox::add(std::string key, std::optional<std::string> value) {
-  new_records_.emplace_back(std::move(key), std::move(value));
-  new_record_bytes_ += new_record_bytes(new_records_.back().first, new_records_.back().second);
+void TxnOutbox::add(std::string_view key, std::optional<std::string_view> value) {
+  waiting_.put(waiting_key(key), pending_row(now_, value));
 }
 
 void TxnOutbox::open(Writer writer) {
@@ -30,8 +28,9 @@ std::optional<TxnOutbox::Writer> TxnOutbox::writer() const {
   return Writer{uuid_from_bytes(*note), uuid_from_bytes(note->substr(sizeof(Uuid)))};
 }
 
-void TxnOutbox::begin(uint64_t epoch) {
+void TxnOutbox::begin(uint64_t epoch, TimestampMs now) {
   epoch_ = epoch;
+  now_ = now;
   has_writer_update_ = false;
   is_erasing_ = std::exchange(is_committed_, false);
   for (const auto& [partition, end] : std::exchange(committed_ends_, {})) {
@@ -47,28 +46,16 @@ void TxnOutbox::begin(uint64_t epoch) {
   is_building_transaction_ = writer() && (is_erasing_ || transaction_.size() == 0);
 }
 
-bool TxnOutbox::store_step(TimestampMs now) {
-  const size_t bytes_before = new_record_bytes_;
-  for (size_t i = 0; i < kTxnRecordsPerStep && bytes_before - new_record_bytes_ < kTxnRecordBytesPerStep && !new_records_.empty();
-       ++i) {
-    auto& [key, value] = new_records_.front();
-    waiting_.put(waiting_key(key), pending_row(now, value));
-    new_record_bytes_ -= new_record_bytes(key, value);
-    new_records_.pop_front();
-  }
-  return !new_records_.empty();
-}
-
-bool TxnOutbox::prepare_step(TimestampMs now) {
+bool TxnOutbox::prepare_step() {
   for (size_t erased = 0; is_erasing_ && transaction_.size() > 0; ++erased) {
     if (erased == kTxnRecordsPerStep) return true;
     const bool is_erased = transaction_.erase(big_endian(uint64_t{transaction_.size() - 1}));
     WEIR_ASSERT(is_erased, transaction_.size());
   }
   is_erasing_ = false;
-  if (store_step(now)) return true;
+  if (is_building_transaction_) drain_waiting();
+  waiting_records_ = waiting_.size();
   if (!is_building_transaction_) return false;
-  drain_waiting();
   if (waiting_.size() > 0) return true;
   is_building_transaction_ = false;
   if (transaction_.size() == 0) return false;
@@ -101,7 +88,7 @@ void TxnOutbox::on_durable(uint64_t epoch) {
 void TxnOutbox::on_restored() {
   if (const auto note = metadata_.find(kTransactionKey)) number_ = from_big_endian<uint64_t>(*note);
   is_ready_ = transaction_.size() > 0;
-  restore_sequence(waiting_);
+  restore_waiting(waiting_);
 }
 
 std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {

@@ -16,7 +16,6 @@
 //   the records of all acknowledged transactions, up to which a backup copies the partition. OutputNotes adds further rows.
 #pragma once
 
-#include <deque>
 #include <map>
 
 #include "weir/base/ids.h"
@@ -30,10 +29,9 @@ class TxnOutbox final : public Outbox {
  public:
   explicit TxnOutbox(OutboxRecords records) : Outbox(records) {}
 
-  void begin(uint64_t epoch) override;
-  void add(std::string key, std::optional<std::string> value) override;
-  bool store_step(TimestampMs now) override;
-  bool prepare_step(TimestampMs now) override;
+  void begin(uint64_t epoch, TimestampMs now) override;
+  void add(std::string_view key, std::optional<std::string_view> value) override;
+  bool prepare_step() override;
   std::vector<Table*> tables() override { return {&waiting_, &transaction_, &metadata_}; }
   std::vector<Table*> spillable_tables() override { return {&waiting_, &transaction_}; }
   Table& notes() override { return metadata_; }
@@ -43,11 +41,8 @@ class TxnOutbox final : public Outbox {
   bool needs_epoch() const override {
     return has_writer_update_ || (writer() && transaction_.size() == 0 && waiting_.size() > 0);
   }
-  size_t unsent() const override {
-    return new_records_.size() + waiting_.size() + (is_committed_ || is_erasing_ ? 0 : transaction_.size());
-  }
+  size_t unsent() const override { return waiting_records_ + (is_committed_ || is_erasing_ ? 0 : transaction_.size()); }
   void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
-  size_t pending_bytes() const override { return new_record_bytes_; }
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes() + waiting_.spilled_bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
 
@@ -84,11 +79,8 @@ class TxnOutbox final : public Outbox {
   Table transaction_{"load", Table::Order::kSorted};
   Table metadata_{"notes", Table::Order::kHashed};
 
-  std::deque<std::pair<std::string, std::optional<std::string>>> new_records_;  // the records added in this epoch
-  size_t new_record_bytes_ = 0;
   uint64_t acknowledgements_ = 0;
-  uint64_t number_ = 0;  // the number of the last transaction
-  uint64_t epoch_ = 0;
+  uint64_t number_ = 0;                     // the number of the last transaction
   bool is_building_transaction_ = false;    // this epoch creates a transaction
   std::optional<uint64_t> unsynced_epoch_;  // the epoch that created the transaction, until it is durable
   bool is_ready_ = false;

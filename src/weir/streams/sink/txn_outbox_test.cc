@@ -10,12 +10,12 @@ using testing::ElementsAre;
 
 // Runs one epoch with these changes: "key=value", or "key" for a deletion.
 void run_epoch(TxnOutbox& outbox, uint64_t epoch, const std::vector<std::string>& changes, bool is_durable = true) {
-  outbox.begin(epoch);
+  outbox.begin(epoch, TimestampMs(epoch));
   for (const std::string& change : changes) {
     const size_t at = change.find('=');
     outbox.add(change.substr(0, at), at == std::string::npos ? std::nullopt : std::optional(change.substr(at + 1)));
   }
-  while (outbox.prepare_step(TimestampMs(epoch))) {
+  while (outbox.prepare_step()) {
   }
   if (is_durable) outbox.on_durable(epoch);
 }
