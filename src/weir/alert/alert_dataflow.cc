@@ -16,11 +16,6 @@ namespace {
 using streams::Frontier;
 using streams::Step;
 
-constexpr size_t kTransitionsMax = 512;  // per step
-constexpr size_t kStepFiringBytesMax = 1 << 20;
-constexpr TimestampUs kNever = INT64_MAX;
-constexpr std::string_view kTickKey = "tick";
-
 const streams::PlanNode* leaf_named(const streams::PlanNode& plan, std::string_view name) {
   if (plan.name == name) return &plan;
   for (const streams::PlanPtr& input : plan.inputs) {
@@ -175,8 +170,9 @@ void AlertDataflow::update_progress(bool is_held) {
 }
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
-  const bool waits_for_time = rows_.has_deferred() || !cut_rows_.is_empty() || !view_rows_.is_empty() || tracker_.next_timer() ||
-                              graph_.next_event_timer() || notifier_.next_timer() || !periods_.is_known() || outbox_.is_held() ||
+  const bool waits_for_time = rows_.deferred_rows() > 0 || !cut_rows_.is_empty() || !view_rows_.is_empty() ||
+                              tracker_.next_timer() || graph_.next_event_timer() || notifier_.next_timer() ||
+                              !periods_.is_known() || outbox_.is_held() ||
                               (tick_ == streams::kNoTime && loads_.follows_wall_clock());
   return outbox_.has_changed() || notifier_.needs_review(now) || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
@@ -187,8 +183,9 @@ bool AlertDataflow::reads_column(size_t input, size_t column) const {
 
 // change() and feed_chunk() also evaluate the plan's expressions outside the graph.
 streams::WorkerCalls AlertDataflow::worker_calls() const {
-  if (!graph_.may_compute_long()) return streams::WorkerCalls::kNone;
-  return stage_ == Stage::kChunk ? streams::WorkerCalls::kChangeAndFinish : streams::WorkerCalls::kChange;
+  const bool is_private = is_running_ahead_ || stage_ == Stage::kOrder || stage_ == Stage::kEvidence;
+  return is_private || (stage_ == Stage::kChunk && graph_.may_compute_long()) ? streams::WorkerCalls::kChangeAndFinish
+                                                                              : streams::WorkerCalls::kChange;
 }
 
 Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
@@ -219,6 +216,7 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
 void AlertDataflow::limit_epoch(size_t bytes) {
   graph_.limit_epoch(bytes);
   view_rows_.set_limit(bytes / 2);
+  ahead_bytes_max_ = std::min(bytes / 4, kAheadBytesMax);
 }
 
 // Event time is behind the wall clock by the delay of the watermark. A change of a joined table must not wait that long if it can
@@ -249,16 +247,31 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
     hold_epoch(at);
     return Step::kDone;
   }
-  if (!is_finishing_epoch_) begin_epoch(at);
+  if (!is_finishing_epoch_) {
+    begin_epoch(at);
+    return Step::kMoreOutput;
+  }
   // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
+    case Stage::kOrder:
+      rows_.begin(previous_until_, until_, at.now);
+      stage_ = Stage::kPlanTicks;
+      return Step::kMoreOutput;
+    case Stage::kPlanTicks: plan_ticks(at); return Step::kMoreOutput;
     case Stage::kTimerUpdate: update_timers(at); return Step::kMoreOutput;
     case Stage::kBegin:
       if (begin_tick(at)) return Step::kMoreOutput;
-      break;
+      if (evidence_.pending_bytes() == 0) break;
+      stage_ = Stage::kEvidence;
+      return Step::kMoreOutput;
+    case Stage::kEvidence:
+      evidence_.store();
+      stage_ = Stage::kBegin;
+      return Step::kMoreOutput;
     case Stage::kRows: take_chunk(); return Step::kMoreOutput;
     case Stage::kChunk: feed_chunk(); return Step::kMoreOutput;
     case Stage::kGraph: finish_graph_epoch(at); return Step::kMoreOutput;
+    case Stage::kResult: take_result(); return Step::kMoreOutput;
     case Stage::kKeys: apply_key_changes(at); return Step::kMoreOutput;
     case Stage::kTimers: fire_due_timers(at); return Step::kMoreOutput;
   }
@@ -277,11 +290,15 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
 
 void AlertDataflow::begin_epoch(const Frontier& at) {
   is_finishing_epoch_ = true;
-  const TimestampUs done = until_;
+  previous_until_ = until_;
+  if (has_event_time_) loads_.follows_wall_clock() ? advance_wall_clock(at) : advance_event_time(at);
+  stage_ = has_event_time_ ? Stage::kOrder : Stage::kPlanTicks;
+}
+
+void AlertDataflow::plan_ticks(const Frontier& at) {
+  const TimestampUs done = previous_until_;
   view_tick_.reset();
   if (has_event_time_) {
-    loads_.follows_wall_clock() ? advance_wall_clock(at) : advance_event_time(at);
-    rows_.begin(done, until_, at.now);
     // A view that is looked up must change before the rows that have waited for it.
     const bool is_view_first =
         done == streams::kNoTime || std::ranges::any_of(graph_.lookups(), [this](const streams::Graph::Lookup& lookup) {
@@ -306,7 +323,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
   if (notifier_.needs_review(at.now)) notifier_.review_silences(until_, at.now);
   // The first tick also produces the rows that a plan has without any input, such as a count of 0.
   if (view_rows_.is_empty() && (!follows_wall_clock() || tick_ != streams::kNoTime)) view_tick_.reset();
-  if (timer_update_.is_pending()) stage_ = Stage::kTimerUpdate;
+  stage_ = timer_update_.is_pending() ? Stage::kTimerUpdate : Stage::kBegin;
 }
 
 void AlertDataflow::advance_wall_clock(const Frontier& at) {
@@ -339,116 +356,6 @@ void AlertDataflow::advance_event_time(const Frontier& at) {
     until_ = std::max(until_, floor_tick(at.now + *offset_us));
   }
   inheritance_.end_replay(until_);
-}
-
-TimestampUs AlertDataflow::graph_timer_tick() const {
-  const std::optional<TimestampUs> timer = graph_.next_event_timer();
-  if (!timer || *timer > until_ || tick_ >= until_) return kNever;
-  if (!has_event_time_) return until_;
-  return tick_of(std::max(*timer - 1, tick_));
-}
-
-// A replay has not yet reached the rows that the inherited firings refer to.
-TimestampUs AlertDataflow::notifier_tick() const {
-  return std::max({notifier_.next_timer().value_or(kNever), timers_from_, inheritance_.replay_end(), tick_});
-}
-
-// Returns false if there is nothing to do until event time advances.
-bool AlertDataflow::begin_tick(const Frontier& at) {
-  const TimestampUs with_rows =
-      std::max(start_tick_, std::min({rows_.next().value_or(kNever), cut_rows_.next_tick().value_or(kNever),
-                                      view_tick_.value_or(kNever), graph_timer_tick()}));
-  if (until_ >= inheritance_.replay_end() && with_rows > inheritance_.replay_end()) inheritance_.pass_rows_to(tracker_);
-  apply_transitions(at);
-  const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
-  const TimestampUs next = std::min({with_rows, with_timers, notifier_tick()});
-  if (next > until_) return false;
-  WEIR_ASSERT(next >= tick_, next, tick_);
-  if (next > inheritance_.replay_end()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
-  if (tick_ == streams::kNoTime) follows_wall_clock() ? existing_.on_snapshot(next) : loads_.on_first_tick();
-  tick_ = next;
-  put_metadata(metadata_, kTickKey, tick_);
-  stage_ = with_rows == next ? Stage::kRows : Stage::kTimers;
-  return true;
-}
-
-void AlertDataflow::take_chunk() {
-  for (const auto& [key, record] : std::exchange(new_evidence_, {})) evidence_.add(key, record);
-  if (view_tick_ == tick_) {
-    chunk_ = view_rows_.take();
-    if (!chunk_) view_tick_.reset();
-    if (is_view_tick_live_) live_tick_ = tick_;
-  }
-  if (!chunk_) chunk_ = loads_.take(rows_, cut_rows_);
-  if (!chunk_) chunk_ = rows_.take(tick_);
-  if (!chunk_) chunk_ = cut_rows_.take(tick_ == start_tick_ ? kNever : tick_);
-  if (chunk_ && is_view(chunk_->input) && is_view_tick_live_) live_tick_ = tick_;
-  stage_ = chunk_ ? Stage::kChunk : Stage::kGraph;
-}
-
-void AlertDataflow::feed_chunk() {
-  WEIR_ASSERT(chunk_);
-  if (chunk_->rows.rows > 0 && graph_.change(chunk_->input, chunk_->rows) == Step::kMoreOutput) return;
-  if (!is_view(chunk_->input)) new_evidence_ = evidence_.select(*chunk_, tick_);
-  chunk_.reset();
-  stage_ = Stage::kRows;
-}
-
-void AlertDataflow::finish_graph_epoch(const Frontier& at) {
-  Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = at.watermark, .now = tick_};
-  if (has_event_time_) {
-    tick.watermark = std::min(tick_, clock_.watermark());
-    tick.idle_clock = std::min(tick_, clock_.idle_clock());
-    // The tick then has every row that was read, so a lookup need not wait for its table.
-    if (tick.idle_clock < tick_)
-      tick.inputs.assign(inputs_.size(),
-                         streams::Watermark({.time = tick.watermark, .is_at_end = true, .idle_clock = tick.idle_clock}));
-  } else if (!at.inputs.empty()) {
-    streams::Watermark views;
-    for (const streams::Watermark& input : at.inputs) views.merge(input);
-    tick.watermark = views.for_windows();
-    tick.idle_clock = views.idle_clock();
-  }
-  streams::Output out;
-  const Step step = graph_.finish_epoch(tick, out);
-  if (definition_.skips_history && !tracker_.stores_rows() && tick_ + definition_.delay_us <= inheritance_.replay_end())
-    out.batches.clear();
-  for (const streams::Batch& delta : out.batches) tracker_.change(delta);
-  if (step == Step::kDone) stage_ = Stage::kKeys;
-}
-
-void AlertDataflow::apply_key_changes(const Frontier& at) {
-  const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
-  const bool is_replay = tick_ <= inheritance_.replay_end();
-  const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
-  for (size_t i = 0; i < kTransitionsMax && tracker_.has_changes() && firings_.written_bytes() < bytes_max; ++i) {
-    const KeyTracker::ChangedKey changed = tracker_.apply_next_change(tick_, inheritance_.generation(), history_of);
-    if (!is_replay) notifier_.on_changed(changed, moment(at));
-    if (tracker_.stores_rows() && !notifier_.is_observed()) periods_.on_changed(changed.key, changed.row, tick_, is_replay);
-    apply_transitions(at);
-    // A firing whose silence has ended has a record while it is still behind others in the queue.
-    for (const FiringKey& removed : changed.removed) {
-      if (const auto left = firings_.find_open(removed, false); left && left->firing.state == Firing::State::kWaiting)
-        apply_transition({KeyAction::kCancel, changed.key, removed.appeared, left->firing.due, {}, removed.id}, at);
-    }
-  }
-  if (!tracker_.has_changes()) stage_ = Stage::kTimers;
-}
-
-void AlertDataflow::fire_due_timers(const Frontier& at) {
-  if (tick_ >= timers_from_) inheritance_.pass_rows_to(tracker_);
-  apply_transitions(at);
-  const std::optional<TimestampUs> end = tracker_.next_timer();
-  if (!end || *end > tick_ || tick_ < timers_from_) {
-    if (notifier_tick() == tick_) return notifier_.expire_timers(moment(at));
-    stage_ = Stage::kBegin;
-    return;
-  }
-  const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
-  for (size_t i = 0; i < kTransitionsMax && tracker_.next_timer() == end && firings_.written_bytes() < bytes_max; ++i) {
-    tracker_.expire_next_timer();
-    apply_transitions(at);
-  }
 }
 
 }  // namespace weir::alert

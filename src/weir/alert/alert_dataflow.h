@@ -2,7 +2,7 @@
 //
 // Owner: the job. A Dispatcher delivers its messages.
 //
-// Shard: runs on the job's shard, except for expressions that may be slow.
+// Shard: firings are computed on the job's shard. A worker may buffer the input, and run the plan several ticks ahead of them.
 //
 // Invariants:
 // - Rows are processed in event time order, one second at a time (tick.h). The same records give the same firings with the same
@@ -17,6 +17,8 @@
 // - now() is the time of the tick, so a replay finds the same rows.
 #pragma once
 
+#include <deque>
+#include <list>
 #include <optional>
 #include <string>
 #include <vector>
@@ -102,7 +104,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void on_restored() override;
   std::vector<streams::Table*> result_tables() override;
   void publish_replicated(uint64_t epoch) override { firings_.mark_changed(); }
-  size_t pending_bytes() const override { return graph_.pending_bytes(); }
+  size_t pending_bytes() const override { return graph_.pending_bytes() + evidence_.pending_bytes() + ahead_bytes_; }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   bool has_unsynced_output() const override { return outbox_.has_uncommitted(); }
@@ -113,8 +115,28 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   std::vector<streams::StepStatistics> statistics() const override { return graph_.statistics(); }
 
  private:
-  // The stages of processing one tick.
-  enum class Stage : uint8_t { kTimerUpdate, kBegin, kRows, kChunk, kGraph, kKeys, kTimers };
+  // The steps of an epoch. Those from kBegin to kTimers are repeated for each tick.
+  enum class Stage : uint8_t {
+    kOrder,
+    kPlanTicks,
+    kTimerUpdate,
+    kBegin,
+    kRows,
+    kChunk,
+    kGraph,
+    kResult,
+    kKeys,
+    kTimers,
+    kEvidence
+  };
+  // A tick that the plan has finished, and that has not been applied to the firings.
+  struct TickAhead {
+    TimestampUs tick = streams::kNoTime;
+    std::list<streams::Batch> changes = {};
+  };
+  static constexpr TimestampUs kNever = INT64_MAX;
+  static constexpr std::string_view kTickKey = "tick";
+  static constexpr size_t kAheadBytesMax = 64 << 20;
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
@@ -122,16 +144,23 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void set_input_times(TimestampUs now);
   void hold_epoch(const streams::Frontier& at);
   void begin_epoch(const streams::Frontier& at);
+  void plan_ticks(const streams::Frontier& at);
   void update_progress(bool is_held);
   void advance_event_time(const streams::Frontier& at);
   void advance_wall_clock(const streams::Frontier& at);
   void update_timers(const streams::Frontier& at);
+  // alert_ticks.cc
   // The tick in which the result of the plan next changes without input.
   TimestampUs graph_timer_tick() const;
+  // Whether the next ticks have only rows of sources, so that the plan can run without the firings.
+  bool can_run_ahead() const;
+  // Returns false if the plan has no further tick in this epoch, or is far enough ahead.
+  bool begin_tick_ahead();
   bool begin_tick(const streams::Frontier& at);
   void take_chunk();
   void feed_chunk();
   void finish_graph_epoch(const streams::Frontier& at);
+  void take_result();
   void apply_key_changes(const streams::Frontier& at);
   void fire_due_timers(const streams::Frontier& at);
   // alert_transitions.cc
@@ -166,11 +195,16 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   TimerUpdate timer_update_{definition_, metadata_, tracker_, firings_};
   const std::vector<streams::Batch> no_changes_;
 
-  std::vector<EvidenceStore::KeyedRecord> new_evidence_;  // of the last chunk
+  std::deque<TickAhead> ahead_;
+  size_t ahead_bytes_ = 0;
+  size_t ahead_bytes_max_ = kAheadBytesMax;  // including the evidence
+  bool is_running_ahead_ = false;
 
   Stage stage_ = Stage::kBegin;
-  std::optional<TickRows::Chunk> chunk_;        // the input that the plan has not finished
-  TimestampUs tick_ = streams::kNoTime;         // the last tick that was started
+  std::optional<TickRows::Chunk> chunk_;       // the input that the plan has not finished
+  TimestampUs tick_ = streams::kNoTime;        // the last tick that was started
+  TimestampUs graph_tick_ = streams::kNoTime;  // the same for the plan
+  TimestampUs previous_until_ = streams::kNoTime;
   TimestampUs until_ = streams::kNoTime;        // the current event time
   TimestampUs start_tick_ = streams::kNoTime;   // has all earlier input; see TableLoads::follows_wall_clock()
   std::optional<TimestampUs> view_tick_;        // the tick that this epoch's view changes join

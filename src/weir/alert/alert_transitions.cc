@@ -40,7 +40,7 @@ void AlertDataflow::apply_transition(const KeyTracker::Transition& transition, c
   } else {
     if (!transition.row.empty()) set_row(*record, transition.row, *definition_.plan->schema);
     if (record->schema == nullptr || !transition.row.empty())
-      firing.evidence = evidence_.find(transition.key, transition.row.empty() ? record->row : transition.row);
+      firing.evidence = evidence_.find(transition.key, transition.row.empty() ? record->row : transition.row, tick_);
     firing.topics = evidence_.topics();
     // Without a delay, a key that waits for the end of its cooldown is firing already.
     const bool is_immediate = definition_.delay_us == 0 && tracker_.stores_rows() && tick_ > inheritance_.replay_end();

@@ -41,6 +41,7 @@ class TableLoads {
   bool holds_time(const streams::Frontier& at);
 
   void on_first_tick();
+  bool has_remaining() const { return !remaining_.empty(); }
   // Removes a chunk of the loads from the buffers. It may have no rows. Returns nullopt when none are left.
   std::optional<TickRows::Chunk> take(TickRows& rows, CutRows& cut_rows);
 

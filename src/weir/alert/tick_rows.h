@@ -61,7 +61,7 @@ class TickRows {
   static size_t hidden_column(const streams::SourceDefinition& source, streams::HiddenColumn column);
   // Whether an origin precedes the row with this key in table().
   static bool has_origin(std::string_view key);
-  bool has_deferred() const { return deferred_.size() > 0; }
+  size_t deferred_rows() const { return deferred_.size(); }
   // The tick of the earliest row in the table.
   std::optional<TimestampUs> first_deferred_tick() const;
   streams::Table& table() { return deferred_; }

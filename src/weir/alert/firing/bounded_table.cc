@@ -1,5 +1,7 @@
 #include "weir/alert/firing/bounded_table.h"
 
+#include "weir/runtime/worker_pool.h"
+
 namespace weir::alert {
 
 using streams::Table;
@@ -11,7 +13,7 @@ BoundedTable::BoundedTable(std::string name, Table::Order order, Bounds bounds, 
       metadata_(metadata) {}
 
 size_t BoundedTable::active() const {
-  if (!active_) active_ = metadata_.find(name_) ? 1 : 0;
+  if (!active_) runtime::call_on_owning_shard([this] { active_ = metadata_.find(name_) ? 1 : 0; });
   return *active_;
 }
 
@@ -33,11 +35,7 @@ void BoundedTable::put(std::string_view key, std::string_view row) {
   if (is_full()) {
     active_ = 1 - active();
     tables_[*active_].clear();
-    if (*active_ == 1) {
-      metadata_.put(name_, "1");
-    } else {
-      metadata_.erase(name_);
-    }
+    runtime::call_on_owning_shard([this] { *active_ == 1 ? metadata_.put(name_, "1") : (void)metadata_.erase(name_); });
   }
   tables_[active()].put(key, row);
   bytes_since_check_ += key.size() + row.size();

@@ -2,6 +2,8 @@
 // cleared and becomes active. Once full, the table therefore stays between 50% and 100% of capacity.
 //
 // Owner: a component of AlertDataflow. Performs no I/O.
+//
+// Shard: a worker may use it. The metadata is always accessed on the shard.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,7 @@
 #include "weir/alert/firing/evidence_store.h"
 
 #include <algorithm>
+#include <cstring>
 #include <numeric>
 #include <tuple>
 
@@ -8,6 +9,7 @@
 #include "weir/base/reader.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/map.h"
 
 namespace weir::alert {
@@ -58,7 +60,7 @@ std::string bytes_of(const std::vector<Evidence>& records) {
 
 std::vector<Evidence> parse_evidence(std::string_view bytes) {
   std::vector<Evidence> records;
-  records.reserve(std::min(bytes.size() / 3, kEvidenceMax) + 1);  // a record takes at least three bytes, and add() inserts one
+  records.reserve(std::min(bytes.size() / 3, kEvidenceMax) + 1);  // a record takes at least three bytes, and one is often added
   Reader reader(as_bytes(bytes));
   Evidence last{};
   while (reader.remaining() > 0) {
@@ -88,16 +90,13 @@ EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<str
   }
 }
 
-std::vector<EvidenceStore::KeyedRecord> EvidenceStore::select(const TickRows::Chunk& chunk, TimestampUs tick) const {
-  std::vector<KeyedRecord> found;
+void EvidenceStore::add(const TickRows::Chunk& chunk, TimestampUs tick) {
   for (const Origin& origin : origins_) {
-    if (origin.input == chunk.input) select(origin, chunk.rows, tick, found);
+    if (origin.input == chunk.input) add(origin, chunk.rows, tick);
   }
-  return found;
 }
 
-void EvidenceStore::select(const Origin& origin, const columnar::Batch& rows, TimestampUs tick,
-                           std::vector<KeyedRecord>& found) const {
+void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
   std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
   if (wanted.empty()) return;
   // Without key values, all rows have the same key.
@@ -110,27 +109,54 @@ void EvidenceStore::select(const Origin& origin, const columnar::Batch& rows, Ti
   const columnar::Column& partitions = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kPartition)];
   const columnar::Column& offsets = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kOffset)];
   const columnar::Column& times = *rows.columns[TickRows::time_column(source)];
+  streams::KeyList keys;
   for (const uint32_t row : wanted) {
-    std::string key = origin.prefix;
-    for (const columnar::ColumnPtr& value : values) append_key(key, *value, row);
-    found.emplace_back(std::move(key), Evidence{PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
-                                                times.is_null(row) ? tick : times.get<TimestampUs>(row)});
+    keys.next() += origin.prefix;
+    for (const columnar::ColumnPtr& value : values) append_key(keys.next(), *value, row);
+    keys.keep();
+  }
+  if (!chains_) chains_.emplace("noted evidence", streams::Table::Order::kHashed);
+  chains_->prefetch(keys.views());
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    const uint32_t row = wanted[i];
+    const streams::Table::RowRef place = chains_->edit(keys[i], sizeof(Chain));
+    Chain chain{SIZE_MAX, 0};
+    if (!place.is_new) std::memcpy(&chain, place.row.data(), sizeof chain);
+    (chain.first == SIZE_MAX ? chain.first : noted_[chain.last].next) = noted_.size();
+    chain.last = noted_.size();
+    std::memcpy(place.row.data(), &chain, sizeof chain);
+    noted_.push_back({{PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
+                       times.is_null(row) ? tick : times.get<TimestampUs>(row)},
+                      tick});
   }
 }
 
-void EvidenceStore::add(std::string_view key, const Evidence& record) {
-  std::vector<Evidence> records = stored(key);
-  const auto after = std::ranges::upper_bound(records, order_of(record), {}, order_of);
-  if (after == records.begin() && records.size() == kEvidenceMax) return;
-  records.insert(after, record);
-  if (records.size() > kEvidenceMax) records.erase(records.begin());
+std::vector<Evidence> EvidenceStore::store(std::string_view key, size_t& next, TimestampUs tick) {
+  std::vector<Evidence> records = parse_evidence(records_.find(key).value_or(""));
+  const size_t known = records.size();
+  for (; next != SIZE_MAX && noted_[next].tick <= tick; next = noted_[next].next) records.push_back(noted_[next].record);
+  if (records.size() == known) return records;
+  if (!std::ranges::is_sorted(records, {}, order_of)) std::ranges::sort(records, {}, order_of);
+  if (records.size() > kEvidenceMax) records.erase(records.begin(), records.end() - kEvidenceMax);
   records_.put(key, bytes_of(records));
+  return records;
 }
 
-std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view row) const {
+void EvidenceStore::store() {
+  if (!chains_) return;
+  chains_->take_changes([this](std::string_view key, std::optional<std::string_view> row) {
+    Chain chain{SIZE_MAX, 0};
+    if (row) row->copy(reinterpret_cast<char*>(&chain), sizeof chain);
+    if (chain.first != SIZE_MAX) store(key, chain.first, INT64_MAX);
+  });
+  chains_.reset();
+  noted_ = std::vector<Noted>();
+}
+
+std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view row, TimestampUs tick) {
   if (origins_.empty()) return {};
   if (const Lineage& first = origins_.front().lineage; origins_.size() == 1 && first.columns == definition_.key)
-    return stored(key);
+    return stored(key, tick);
   columnar::BatchBuilder builder(definition_.plan->schema);
   const Result<void> read = read_row(row, builder);
   WEIR_ASSERT(read, read.error().message());
@@ -139,7 +165,7 @@ std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view
   for (const Origin& origin : origins_) {
     std::string place = origin.prefix;
     append_key(place, values, 0, origin.lineage.columns);
-    std::vector<Evidence> records = stored(place);
+    std::vector<Evidence> records = stored(place, tick);
     if (origin.lineage.window) keep_window(records, *origin.lineage.window, values);
     for (Evidence& record : records) record.topic = origin.topic;
     found.insert(found.end(), records.begin(), records.end());
@@ -150,9 +176,13 @@ std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view
   return found;
 }
 
-std::vector<Evidence> EvidenceStore::stored(std::string_view key) const {
-  const auto bytes = records_.find(key);
-  return bytes ? parse_evidence(*bytes) : std::vector<Evidence>();
+std::vector<Evidence> EvidenceStore::stored(std::string_view key, TimestampUs tick) {
+  Chain chain{SIZE_MAX, 0};
+  char* const place = chains_ && chains_->find(key) ? chains_->edit(key, sizeof chain).row.data() : nullptr;
+  if (place != nullptr) std::memcpy(&chain, place, sizeof chain);
+  std::vector<Evidence> records = store(key, chain.first, tick);
+  if (place != nullptr) std::memcpy(place, &chain, sizeof chain);
+  return records;
 }
 
 }  // namespace weir::alert

@@ -5,6 +5,7 @@
 // Invariants: memory is bounded by kBounds. The keys that have had no record for the longest time are evicted.
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -23,15 +24,14 @@ class EvidenceStore {
   // `inputs` are the plan's inputs, by index. `definition` and `inputs` must outlive this object.
   EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& metadata);
 
-  struct KeyedRecord {
-    std::string key;
-    Evidence record;
-  };
-  // `chunk` comes from a source. `tick` is used for records without an event time. Reads no table, so any thread may call it.
-  std::vector<KeyedRecord> select(const TickRows::Chunk& chunk, TimestampUs tick) const;
-  void add(std::string_view key, const Evidence& record);
-  // Returns the evidence oldest first. `row` is an encoded row with this key (columnar/row.h).
-  std::vector<Evidence> find(std::string_view key, std::string_view row) const;
+  // Notes the records of `chunk`, which comes from a source and belongs to `tick`.
+  void add(const TickRows::Chunk& chunk, TimestampUs tick);
+  // Returns the evidence up to `tick`, oldest first. `row` is an encoded row with this key (columnar/row.h).
+  std::vector<Evidence> find(std::string_view key, std::string_view row, TimestampUs tick);
+  // Moves the noted records to the table, with one write for each key. Call it before the table is stored.
+  void store();
+  // Zero if there is nothing to store.
+  size_t pending_bytes() const { return noted_.capacity() * sizeof(Noted) + (chains_ ? chains_->bytes() : 0); }
   // The topic names that Evidence::topic indexes.
   const std::vector<std::string>& topics() const { return topics_; }
   BoundedTable& table() { return records_; }
@@ -43,14 +43,28 @@ class EvidenceStore {
     uint32_t topic;
     std::string prefix;  // the prefix of this origin's table keys
   };
-  void select(const Origin& origin, const columnar::Batch& rows, TimestampUs tick, std::vector<KeyedRecord>& found) const;
-  std::vector<Evidence> stored(std::string_view key) const;
+  struct Noted {
+    Evidence record;
+    TimestampUs tick;
+    size_t next = SIZE_MAX;  // with the same key
+  };
+  // The noted records of one key that are not stored yet.
+  struct Chain {
+    size_t first;
+    size_t last;
+  };
+  void add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick);
+  // Stores the records from `next` on, up to `tick`, and advances `next`. Returns the evidence of the key.
+  std::vector<Evidence> store(std::string_view key, size_t& next, TimestampUs tick);
+  std::vector<Evidence> stored(std::string_view key, TimestampUs tick);
 
   const Definition& definition_;
   const std::vector<streams::SourceDefinition>& inputs_;
   std::vector<Origin> origins_;
   std::vector<std::string> topics_;
   BoundedTable records_;
+  std::vector<Noted> noted_;
+  std::optional<streams::Table> chains_;  // key -> Chain
 };
 
 // Encodes evidence compactly, because many firings store it. Topics are omitted.
