@@ -121,8 +121,12 @@ class Rounds:
 
 def play_deployment(node_count, oracle, seeds):
     """Returns the pipelines that have passed."""
+    threads = f"weir.sql.threads={4 if (seeds[0] - 1) // SEEDS_PER_DEPLOYMENT % 2 == (node_count > 1) else 1}"
     try:
-        with Cluster([NO_COMPACTION]) as cluster, contextlib.closing(Rounds(cluster.start(node_count), oracle, seeds)) as rounds:
+        with (
+            Cluster([NO_COMPACTION, threads]) as cluster,
+            contextlib.closing(Rounds(cluster.start(node_count), oracle, seeds)) as rounds,
+        ):
             rounds.play()
             # A node restarts its SQL process, so the results alone would hide a crash.
             crashes = [line for node in cluster.members for line in node.log.splitlines() if "assertion failed" in line]

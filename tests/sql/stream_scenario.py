@@ -197,6 +197,7 @@ class SpillScenario(StreamScenario):
 def scenario_of(seed: int) -> Scenario:
     """The scenario of a seed."""
     scenario = (SpillScenario if seed % 9 == 0 else StreamScenario if seed % 3 == 0 else Scenario)(seed)
+    scenario.settings += (f"weir.sql.threads={4 if seed % 2 else 1}",)
     if seed % 10 == 0:
         scenario.steps += type_steps(scenario.rng)
     if seed % 12 == 1:

@@ -93,6 +93,20 @@ void DataflowMemory::release_state() {
   tables_ = dataflow_.tables();
 }
 
+void DataflowMemory::begin_loan(std::span<Table* const> lent) {
+  for (Table* const table : lent) {
+    lent_bytes_ += table->bytes();
+    lent_spilled_bytes_ += table->spilled_bytes();
+    std::erase(tables_, table);
+  }
+}
+
+void DataflowMemory::end_loan() {
+  tables_ = dataflow_.tables();
+  lent_bytes_ = lent_spilled_bytes_ = 0;
+  update();
+}
+
 void DataflowMemory::check(const Result<void>& call) {
   if (call || read_failure_) return;
   read_failure_ = call.error();
@@ -169,13 +183,13 @@ Result<bool> DataflowMemory::spill_recovered_step() {
 }
 
 uint64_t DataflowMemory::spilled_bytes() const {
-  uint64_t bytes = 0;
+  uint64_t bytes = lent_spilled_bytes_;
   for (const Table* const table : tables_) bytes += table->spilled_bytes();
   return bytes;
 }
 
 uint64_t DataflowMemory::table_bytes() const {
-  uint64_t bytes = 0;
+  uint64_t bytes = lent_bytes_;
   for (const Table* const table : tables_) bytes += table->bytes();
   return bytes;
 }

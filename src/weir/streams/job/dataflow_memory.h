@@ -53,6 +53,9 @@ class DataflowMemory {
   void set_idle() { account_.set_idle(measure()); }
   MemoryAccount& account() { return account_; }
   void release_state();
+  // Until end_loan(), another thread may change these tables, so their current size is assumed.
+  void begin_loan(std::span<Table* const> lent);
+  void end_loan();
 
   // Call it before recovery. Without `parts`, which outlives this object, nothing is spilled within an epoch.
   void enable_spilling(SpillOptions options, const PartStore* parts = nullptr);
@@ -94,7 +97,9 @@ class DataflowMemory {
   std::string spill_failure_text() const;
 
   MemoryConsumer& dataflow_;
-  std::vector<Table*> tables_;
+  std::vector<Table*> tables_;  // without those that are lent
+  uint64_t lent_bytes_ = 0;
+  uint64_t lent_spilled_bytes_ = 0;
   uint64_t retained_bytes_ = 0;  // as last measured: a worker may be changing the tables when the budget asks
   MemoryAccount account_;
   Callback<> on_overrun_;

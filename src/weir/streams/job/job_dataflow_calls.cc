@@ -202,7 +202,7 @@ bool JobDataflows::has_memory_headroom() const {
   });
 }
 
-Task<void> JobDataflows::run_slice_on_worker() {
+void JobDataflows::begin_work_on_workers() {
   status_snapshot_.bytes = bytes();
   status_snapshot_.spilled_bytes = spilled_bytes();
   status_snapshot_.late_rows = late_rows();
@@ -211,16 +211,24 @@ Task<void> JobDataflows::run_slice_on_worker() {
     for (const Member& member : members_) status_snapshot_.statistics.push_back(member.dataflow->statistics());
     status_snapshot_.statistics_due = env_.executor.now() + kSnapshotStatisticsAgeMax;
   }
+  is_on_worker_ = true;
+}
+
+void JobDataflows::end_work_on_workers() {
+  is_on_worker_ = false;
+  if (deferred_overrun_) on_overrun(*deferred_overrun_);
+}
+
+Task<void> JobDataflows::run_slice_on_worker() {
   Slice slice{.has_headroom = has_memory_headroom(), .value_limit_bytes = limits_.effective()};
   const auto work = [this, &slice] { run_slice(slice); };
-  is_on_worker_ = true;
+  begin_work_on_workers();
   co_await workers_->run(work);
-  is_on_worker_ = false;
+  end_work_on_workers();
   members_[slice.last_dataflow].memory->check(slice.last_result);
   for (Member& member : members_) {
     if (std::exchange(member.has_run, false)) member.memory->update();
   }
-  if (deferred_overrun_) on_overrun(*deferred_overrun_);
 }
 
 Result<void> JobDataflows::run_limited_step(FunctionRef<void()> step) const {

@@ -124,10 +124,13 @@ void JobDataflows::check_grace_period() {
 }
 
 // All dataflows publish, even if one exceeds its limit by doing so: the views of a job must be consistent at every read.
-void JobDataflows::publish(const Frontier& at) {
-  for (const Member& member : members_) {
+void JobDataflows::publish(const Frontier& at, bool is_catching_up) {
+  WEIR_ASSERT(!has_loans_, at.epoch);
+  for (Member& member : members_) {
     if (member.stopped) continue;
-    member.memory->uninterruptible_step([&] { member.dataflow->publish(at); });
+    member.memory->uninterruptible_step([&] {
+      if (!publish_later(member, at, is_catching_up)) member.dataflow->publish(at);
+    });
     progress_->publish(static_cast<size_t>(&member - members_.data()), at.is_held);
   }
   progress_->end_epoch();
@@ -165,6 +168,7 @@ void JobDataflows::cancel_spilling() {
 runtime::Task<void> JobDataflows::spill() {
   for (const Member& member : members_) {
     if (member.stopped || !member.memory->is_near_limit()) continue;
+    if (has_loans_) co_await end_loans();
     while (!is_abandoned() && !stop_.stop_requested() && member.memory->spill_step()) {
       if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
     }
@@ -191,7 +195,8 @@ void JobDataflows::on_restored() {
   snapshots_->publish();
 }
 
-void JobDataflows::start(runtime::StopToken stop) {
+void JobDataflows::start(runtime::StopToken stop, bool is_stored) {
+  is_stored_ = is_stored;
   stop_ = std::move(stop);
   for (const Member& member : members_) member.stopped ? member.memory->set_idle() : member.memory->update();
 }

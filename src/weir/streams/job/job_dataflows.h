@@ -2,7 +2,8 @@
 //
 // Owner: the job.
 //
-// Shard: runs on the job's shard. job_dataflow_calls.cc hands long computations to worker threads.
+// Shard: runs on the job's shard. job_dataflow_calls.cc hands long computations to a worker thread, and job_loans.cc lets others
+// publish and encode rows at the same time.
 //
 // Invariants:
 // - Dataflows are in dependency order: each finishes an epoch only after all of its inputs have finished it.
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "weir/base/callback.h"
+#include "weir/runtime/task_group.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/dataflow_memory.h"
 #include "weir/streams/job/dataflow_progress.h"
@@ -25,10 +27,13 @@
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/plan.h"
 #include "weir/streams/source/source_rows.h"
+#include "weir/streams/state/epoch_encoder.h"
 
 namespace weir::streams {
 
+class RowLoan;
 class SnapshotPublisher;
+class View;
 
 class JobDataflows {
  public:
@@ -64,7 +69,7 @@ class JobDataflows {
   // Called after recovery has filled the tables.
   void on_restored();
   // Starts charging the dataflows to the memory budget. An epoch still running kStopGrace after `stop` is abandoned.
-  void start(runtime::StopToken stop);
+  void start(runtime::StopToken stop, bool is_stored);
 
   // The phases of one epoch. The coroutines yield to the shard at the end of each time slice. change() may only queue its
   // calls, so that those of several batches are made together by run_calls().
@@ -80,7 +85,15 @@ class JobDataflows {
   runtime::Task<void> finish_epoch(const Frontier* at);
   // Runs other work on the tables, such as their conversion, on the shard and under the time limit of a call.
   Result<void> run_limited_step(FunctionRef<void()> step) const;
-  void publish(const Frontier& at);
+  // Workers may still be applying the changes of views afterwards. `is_catching_up` is as in View::lend_rows().
+  void publish(const Frontier& at, bool is_catching_up);
+  bool has_loans() const { return has_loans_; }
+  // Waits for those workers. Call it before the next publish(), and before the tables of a view are used.
+  runtime::Task<void> end_loans();
+  // Encodes the changes of large tables on workers. The result must become a part of the next record.
+  runtime::Task<std::vector<TakenChanges>> take_large_changes();
+  // The number of changed rows that the shard would have to encode for views that are being read.
+  size_t changes_of_read_views() const;
   void on_durable(uint64_t epoch);
   // Moves rows to disk if memory is short. Call it at the end of an epoch.
   runtime::Task<void> spill();
@@ -137,6 +150,7 @@ class JobDataflows {
     Duration change_time = {};
     Duration finish_time = {};
     bool has_run = false;  // in the current slice
+    std::shared_ptr<RowLoan> loan = {};
   };
   // A call of change(), or of finish_epoch() if `rows` is null.
   struct Call {
@@ -163,11 +177,21 @@ class JobDataflows {
   size_t count_inline_calls() const;
   // Makes one step of the first call, and returns how long that call has taken so far.
   Duration make_step();
+  // Called before and after workers use the operators.
+  void begin_work_on_workers();
+  void end_work_on_workers();
   runtime::Task<void> run_slice_on_worker();
   void run_slice(Slice& slice);
   // Queues the calls that pass `changes` to the readers of `member`, before all other calls.
   void pass_changes(const Member& member, const std::vector<Batch>& changes);
   void pass_early_changes(const Member& member);
+  // Null unless the member is a view whose rows a worker may borrow now.
+  View* lender(const Member& member) const;
+  // Returns false if the member should publish on the shard.
+  bool publish_later(Member& member, const Frontier& at, bool is_catching_up);
+  void start_loan(Member& member, std::shared_ptr<RowLoan> loan);
+  static runtime::Task<void> run_loan(JobDataflows* self, const Member* member);
+  static runtime::Task<void> take_on_worker(JobDataflows* self, TakenChanges* changes);
   bool must_spill_within_epoch() const;
   runtime::Task<void> spill_within_epoch();
   void check_grace_period();
@@ -185,6 +209,7 @@ class JobDataflows {
   PartStore* parts_ = nullptr;
   bool is_interrupted_ = false;
   bool has_cuts_enabled_ = false;
+  bool is_stored_ = false;  // the job has a log
   std::shared_ptr<SnapshotPublisher> snapshots_;
   std::vector<Member> members_;
   std::vector<std::vector<Reader>> source_readers_;  // indexed by source
@@ -200,6 +225,8 @@ class JobDataflows {
   bool is_on_worker_ = false;  // a worker is running a slice
   StatusSnapshot status_snapshot_;
   std::optional<size_t> deferred_overrun_;
+  bool has_loans_ = false;
+  runtime::TaskGroup background_{env_.executor};
 };
 
 }  // namespace weir::streams

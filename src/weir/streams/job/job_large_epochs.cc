@@ -12,6 +12,7 @@ bool JobDataflows::must_spill_within_epoch() const {
 }
 
 runtime::Task<void> JobDataflows::spill_within_epoch() {
+  if (has_loans_) co_await end_loans();
   for (const Member& member : members_) {
     if (is_abandoned() || member.stopped || !member.memory->must_spill_within_epoch()) continue;
     member.memory->cancel_spilling();

@@ -31,6 +31,8 @@ constexpr Duration kStoreIntervalMax = 10s;
 constexpr Duration kTopicStoreInterval = 100ms;
 // While a record is being appended, epochs continue for this long. Then the job prepares the next record and waits.
 constexpr Duration kAppendOverlapMax = 1s;
+// The shard encodes the rows of views that are being read, so it lets no more than these accumulate.
+constexpr size_t kShardEncodedRowsMax = 262'144;
 // A busy job with little state would otherwise compact its log after every megabyte.
 constexpr Duration kCompactionIntervalMin = 10s;
 constexpr Duration kDiskRetryDelay = 1s;
@@ -55,7 +57,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   WEIR_ASSERT(!is_released && (follower == nullptr || is_promoted));
   if (topic_log != nullptr) topic_log->begin_run(stop);
   // The job of a query is never abandoned: its dataflow ends the work itself.
-  dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
+  dataflows.start(options.dir.empty() ? runtime::StopToken() : stop, !options.dir.empty());
   Result<void> running = co_await wait_for_start_offsets(stop);
   if (running && !has_unstored_start) co_await apply_resume_requests(stop);
   if (running && !has_unstored_start) {
@@ -75,10 +77,12 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
     }
     running = co_await run_epoch(stop);
   }
+  co_await dataflows.end_loans();
   // The next owner must neither miss rows that readers have seen, nor repeat output that was acknowledged.
   if (running && !options.dir.empty() && !log.has_prepared() && !dataflows.is_abandoned() && !has_unstored_start &&
       (has_deferred_store || has_changes()))
     running = co_await run_epoch(stop);
+  co_await dataflows.end_loans();
   if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
   if (!running) failure = running.error();
   if (dataflows.over_limit()) release_state();
@@ -286,8 +290,9 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   watermarks.advance(feed, now(), dataflows.progress(), next);
   is_woken = false;
   co_await dataflows.finish_epoch(&next);
+  if (dataflows.has_loans()) co_await dataflows.end_loans();
   if (dataflows.is_abandoned()) co_return Result<void>();
-  dataflows.publish(next);
+  dataflows.publish(next, is_catching_up());
   feed.mark_published();
   if (next.is_held) next.positions = std::move(frontier.positions);
   frontier = std::move(next);
@@ -299,7 +304,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   if (dataflows.has_read_failure()) co_return Result<void>();
   // An epoch in which only time has passed is not stored.
   Result<void> stored;
-  const bool has_progress = positions != stored_positions || has_changes();
+  const bool has_progress = positions != stored_positions || dataflows.has_loans() || has_changes();
   const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
   const bool stores = std::exchange(has_stored_part, false) || (!stop.stop_requested() && update_compaction()) ||
                       (is_awaited && topic_log == nullptr) || ((is_awaited || has_progress) && !can_defer_store(stop));
@@ -321,6 +326,7 @@ bool Job::State::update_compaction() {
 
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
   if (is_last_epoch || stop.stop_requested() || dataflows.needs_store()) return false;
+  if (options.workers != nullptr && dataflows.changes_of_read_views() >= kShardEncodedRowsMax) return false;
   if (topic_log != nullptr) return now() < topic_store_due();
   if (const std::optional<Duration> interval = extended_store_interval())
     return log.written_epoch() > 0 && now() < stored_at + *interval;
@@ -380,6 +386,9 @@ EpochHeader Job::State::epoch_header() const {
 }
 
 Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runtime::StopToken stop) {
+  std::vector<TakenChanges> changes;
+  if (!options.dir.empty()) changes = co_await dataflows.take_large_changes();
+  if (dataflows.has_read_failure()) co_return Result<void>();
   stored_positions = std::move(positions);
   stored_at = now();
   if (options.dir.empty()) {
@@ -387,7 +396,7 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
     dataflows.on_durable(frontier.epoch);
     co_return Result<void>();
   }
-  log.prepare(epoch_header());
+  log.prepare(epoch_header(), changes);
   count_buffers();
   if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
   WEIR_CO_TRY(const bool is_written, co_await write_prepared(stop));

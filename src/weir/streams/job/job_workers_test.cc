@@ -2,8 +2,10 @@
 
 #include "weir/base/activity.h"
 #include "weir/base/memory_charge.h"
+#include "weir/base/prng.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/job_fixture_test.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::streams {
 namespace {
@@ -140,6 +142,65 @@ TEST(JobWorkers, a_denied_charge_stops_the_job) {
   ASSERT_TRUE(job.at.status().over_limit);
   EXPECT_EQ(job.at.status().over_limit->dataflow, "step 0");
   EXPECT_EQ(job.at.status().records, 30U);
+}
+
+// A job whose view has a row for each record.
+struct BackfillJob {
+  static constexpr size_t kBatchRecords = 1000;
+
+  BackfillJob(size_t partitions, size_t batches) {
+    at.server.create("shop", partitions);
+    for (; batches > 0; --batches) at.server.append("shop", 0, std::vector<std::string>(kBatchRecords, R"({"user": 7})"));
+  }
+  ~BackfillJob() { (void)at.stop(); }
+
+  void start() {
+    const SourceDefinition source = counted_source("events", "shop");
+    const auto plan = std::make_shared<PlanNode>();
+    plan->kind = PlanNode::Kind::kSource;
+    plan->schema = source.schema;
+    plan->name = source.name;
+    std::vector<std::unique_ptr<Dataflow>> dataflows;
+    view = as_view(*dataflows.emplace_back(std::make_unique<View>(ViewDefinition{"all", plan, {4}})));
+    at.start({source}, std::move(dataflows), {.dir = "/job", .workers = &workers});
+  }
+
+  JobWorld at;
+  DelayingWorkers workers{at.machine.executor()};
+  View* view = nullptr;
+};
+
+// Property: whenever the rows of a view are used, they are those of its published epoch, and the log has all of them. Fails if a
+// reader or the log misses changes that were left to a worker.
+TEST(JobWorkers, lent_rows_are_complete_for_readers_and_for_the_log) {
+  constexpr size_t kBatches = 140;
+  BackfillJob job(1, kBatches);
+  job.start();
+  Prng random(1);
+  size_t lags = 0;
+  ASSERT_TRUE(job.at.wait([&] {
+    const uint64_t records = job.at.status().records;
+    if (job.view->rows() < records && lags++ == 0) {
+      EXPECT_TRUE(job.at.status().is_catching_up);
+      EXPECT_EQ(job.view->row_table().size(), records);
+    }
+    if (random.chance(1)) EXPECT_EQ(job.view->row_table().size(), records);
+    return records == kBatches * BackfillJob::kBatchRecords;
+  }));
+  EXPECT_GT(lags, 0U);
+  EXPECT_EQ(job.view->rows(), kBatches * BackfillJob::kBatchRecords);
+  ASSERT_TRUE(job.at.stop());
+  job.start();
+  EXPECT_EQ(job.view->rows(), kBatches * BackfillJob::kBatchRecords);
+}
+
+// Property: a partition without records does not delay the backlog of another. Fails if a fetch waits for records of the empty
+// partition while the fetched records of the other are used up, which takes 500 ms of simulated time.
+TEST(JobWorkers, an_empty_partition_does_not_stall_a_backfill) {
+  constexpr size_t kBatches = 100;
+  BackfillJob job(2, kBatches);
+  job.start();
+  EXPECT_TRUE(job.at.wait([&] { return job.at.status().records == kBatches * BackfillJob::kBatchRecords; }, 450ms));
 }
 
 }  // namespace

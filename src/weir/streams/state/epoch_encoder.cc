@@ -26,6 +26,10 @@ std::vector<ByteView> EncodedEpoch::record_body() const {
   return parts;
 }
 
+void TakenChanges::take() {
+  table->take_changes([this](std::string_view key, std::optional<std::string_view> row) { append_logged_row(rows, key, row); });
+}
+
 void EpochEncoder::resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images, CycleBytes bytes) {
   WEIR_ASSERT(images <= kRanges && needs_catalog_, images);
   catalog_ = std::move(catalog);
@@ -74,7 +78,7 @@ EncodedEpoch EpochEncoder::encode_part(std::span<Table* const> changed) {
   return encoded;
 }
 
-EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
+EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images, std::span<TakenChanges> taken) {
   WEIR_ASSERT(head.epoch > epoch_, head.epoch, epoch_);
   EncodedEpoch encoded = begin_frames();
   encoded.epoch = head.epoch;
@@ -91,7 +95,7 @@ EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
   stopped_ = std::max(stopped_, head.stopped.size());
 
   EpochWriter record(head);
-  for (size_t table = 0; table < tables_.size(); ++table) add_changes(record, table);
+  for (size_t table = 0; table < tables_.size(); ++table) add_changes(record, table, taken);
   credit_bytes_ += static_cast<int64_t>(record.size());
   if (forces_images || is_compacting()) credit_bytes_ = std::max({credit_bytes_, expected_image_bytes(), kForcedImageBytes});
   finish_frames(std::move(record), encoded);
@@ -99,9 +103,11 @@ EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
   return encoded;
 }
 
-void EpochEncoder::add_changes(EpochWriter& record, size_t table) {
-  if (tables_[table]->changes() == 0) return;
+void EpochEncoder::add_changes(EpochWriter& record, size_t table, std::span<TakenChanges> taken) {
+  const auto earlier = std::ranges::find(taken, tables_[table], &TakenChanges::table);
+  if (tables_[table]->changes() == 0 && earlier == taken.end()) return;
   record.begin_table(table);
+  if (earlier != taken.end()) record.rows(std::move(earlier->rows));
   tables_[table]->take_changes([&](std::string_view key, std::optional<std::string_view> row) { record.row(key, row); });
   record.end_table();
   // The bytes of a record that do not add to the state have made as many bytes of the log obsolete.

@@ -40,6 +40,15 @@ struct EncodedEpoch {
   std::vector<ByteView> record_body() const;
 };
 
+// The changes of one table, encoded before the rest of their record.
+struct TakenChanges {
+  // Touches only `table`, so several threads can share the work of one record.
+  void take();
+
+  Table* table;
+  SlabBuffer rows = {};
+};
+
 class EpochEncoder {
  public:
   explicit EpochEncoder(size_t image_bytes_min = kImageBytesMin) : image_bytes_min_(image_bytes_min) {}
@@ -49,7 +58,7 @@ class EpochEncoder {
   void resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images, CycleBytes bytes = {});
   // Takes the changes of the tables. `head` has all positions and all stopped dataflows. With `forces_images`, the record has a
   // few megabytes of images even if nothing is obsolete.
-  EncodedEpoch encode_epoch(EpochHeader head, bool forces_images = false);
+  EncodedEpoch encode_epoch(EpochHeader head, bool forces_images = false, std::span<TakenChanges> taken = {});
   // Takes the changes of some of the tables, as a part of the next record.
   EncodedEpoch encode_part(std::span<Table* const> changed);
 
@@ -64,7 +73,7 @@ class EpochEncoder {
  private:
   // Begins a cycle and adds the catalog, if they are due.
   EncodedEpoch begin_frames();
-  void add_changes(EpochWriter& record, size_t table);
+  void add_changes(EpochWriter& record, size_t table, std::span<TakenChanges> taken = {});
   void finish_frames(EpochWriter record, EncodedEpoch& encoded);
   uint64_t state_bytes() const;
   int64_t expected_image_bytes() const;

@@ -171,11 +171,11 @@ EpochWriter::EpochWriter() {
   out_.append(out.view());
 }
 
-void EpochWriter::row(std::string_view key, std::optional<std::string_view> row) {
-  out_.append_varint(key.size() + 1);
-  out_.append(as_bytes(key));
-  out_.append_varint(row ? row->size() + 1 : 0);
-  if (row) out_.append(as_bytes(*row));
+void append_logged_row(SlabBuffer& rows, std::string_view key, std::optional<std::string_view> row) {
+  rows.append_varint(key.size() + 1);
+  rows.append(as_bytes(key));
+  rows.append_varint(row ? row->size() + 1 : 0);
+  if (row) rows.append(as_bytes(*row));
 }
 
 void EpochWriter::begin_image(size_t range) {

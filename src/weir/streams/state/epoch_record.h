@@ -84,6 +84,9 @@ struct LogProgress {
 
 Bytes encode(const LogCatalog& catalog);
 
+// Appends a row in the form that a record has between begin_table() and end_table(). `row` is nullopt for a deleted key.
+void append_logged_row(SlabBuffer& rows, std::string_view key, std::optional<std::string_view> row);
+
 // Encodes the record of an epoch incrementally: the header, the changed rows table by table, then images (snapshots) of key
 // ranges.
 class EpochWriter {
@@ -93,8 +96,8 @@ class EpochWriter {
   EpochWriter();
 
   void begin_table(size_t number) { out_.append_varint(number + 1); }
-  // `row` is nullopt for a deleted key.
-  void row(std::string_view key, std::optional<std::string_view> row);
+  void row(std::string_view key, std::optional<std::string_view> row) { append_logged_row(out_, key, row); }
+  void rows(SlabBuffer rows) { out_.append(std::move(rows)); }
   void end_table() { out_.append_varint(0); }
   // Begins the image of one range: its rows in all tables, which replace the previous content of the range.
   void begin_image(size_t range);

@@ -24,10 +24,10 @@ class EpochStore {
   virtual ~EpochStore() = default;
 
   // Encodes the record of an epoch from the changes of the tables. `head` has all positions and all stopped dataflows.
-  void prepare(EpochHeader head) {
+  void prepare(EpochHeader head, std::span<TakenChanges> taken = {}) {
     WEIR_ASSERT(!prepared_, head.epoch);
     head.durable = durable_epoch_;
-    prepared_ = encoder_.encode_epoch(std::move(head));
+    prepared_ = encoder_.encode_epoch(std::move(head), false, taken);
   }
   // Encodes the changes of some tables as a part of the next record.
   void prepare_part(std::span<Table* const> changed) {

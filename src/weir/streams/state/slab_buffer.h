@@ -25,10 +25,12 @@ class SlabBuffer {
     std::byte encoded[kVarlongBytesMax];
     append({encoded, put_unsigned_varint(encoded, value)});
   }
+  // Takes over the slabs of `other`.
+  void append(SlabBuffer other);
 
-  size_t size() const { return capacity() - room_; }
+  size_t size() const { return capacity() - unused_bytes_ - room_; }
   size_t capacity() const;
-  // The content, in order. Every part but the last is a whole slab.
+  // The content, in order.
   std::vector<MutableBytes> parts() const;
 
  private:
@@ -41,7 +43,12 @@ class SlabBuffer {
     room_ -= count;
   }
 
-  std::vector<std::unique_ptr<std::byte, FreeSlab>> slabs_;
+  struct Slab {
+    std::unique_ptr<std::byte, FreeSlab> bytes;
+    size_t unused = 0;  // at its end; room_ for the last slab
+  };
+  std::vector<Slab> slabs_;
+  size_t unused_bytes_ = 0;  // of all slabs
   std::byte* end_ = nullptr;
   size_t room_ = 0;  // in the last slab
 };

@@ -9,8 +9,10 @@
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/state/spill.h"
+#include "weir/streams/state/table_rows.h"
 #include "weir/streams/stored_count.h"
 #include "weir/streams/view/published_rows.h"
+#include "weir/streams/view/row_loan.h"
 #include "weir/streams/view/snapshot_publisher.h"
 #include "weir/streams/view/view_publication.h"
 
@@ -45,6 +47,14 @@ struct LargeViewEpoch {
   size_t listed_bytes = 0;
 };
 
+// What the shard knows about rows that are lent.
+struct LentViewRows {
+  std::shared_ptr<RowLoan> loan;
+  StepStatistics statistics;
+  size_t pending_bytes = 0;
+  bool is_catching_up = false;
+};
+
 ResultOptions result_options_of(const ViewDefinition& view) {
   return {view.key.empty() ? std::nullopt : std::optional(view.key), kPublishedRowBytes};
 }
@@ -73,7 +83,16 @@ struct View::State {
   void note(const std::vector<FailedRow>& faults);
   void add_change(Batch batch);
   std::vector<Batch> take_changes();
-  PublishedRows& visible() { return previous != nullptr ? *previous : published; }
+  void take_back_rows() {
+    if (lent) (void)std::exchange(lent, std::nullopt)->loan->complete();  // the job handles an error
+  }
+  PublishedRows& visible() {
+    take_back_rows();
+    return previous != nullptr ? *previous : published;
+  }
+  StepStatistics row_statistics();
+  // Begins to publish the changes of an ordinary epoch.
+  std::vector<Batch> take_published_changes(uint64_t epoch);
   void apply_first_change();
   void publish_large_epoch(uint64_t epoch);
 
@@ -91,6 +110,8 @@ struct View::State {
   size_t listed_bytes_max = SIZE_MAX;
   std::optional<LargeViewEpoch> large;
   std::unique_ptr<PublishedRows> previous;  // what readers see, once a large epoch has changed `published`
+  std::optional<LentViewRows> lent;
+  std::vector<Batch> lent_changes;
   std::vector<ViewObserver*> observers;
   uint64_t changed_epoch = 0;
   uint64_t applied_rows = 0;         // since the start
@@ -127,7 +148,24 @@ std::vector<Batch> View::State::take_changes() {
   return std::exchange(changes, {});
 }
 
+std::vector<Batch> View::State::take_published_changes(uint64_t epoch) {
+  changed_epoch = epoch;
+  for (const Batch& batch : changes) applied_rows += batch.rows;
+  return take_changes();
+}
+
+StepStatistics View::State::row_statistics() {
+  if (lent) return lent->statistics;
+  const size_t rows = visible().size();
+  return {.input_rows = applied_rows,
+          .output_rows = applied_rows,
+          .state_rows = rows,
+          .memory_bytes = published.bytes(),
+          .spilled_bytes = published.table().spilled_bytes() + published.indexes().table().spilled_bytes()};
+}
+
 void View::State::apply_first_change() {
+  take_back_rows();
   if (previous == nullptr) previous = published.copy();
   change_bytes -= memory_bytes(changes.front());
   applied_rows += changes.front().rows;
@@ -151,12 +189,16 @@ void View::State::publish_large_epoch(uint64_t epoch) {
 
 View::View(ViewDefinition definition) : state_(std::make_unique<State>(*this, std::move(definition))) {}
 View::~View() {
+  take_back_rows();
   for (ViewObserver* const observer : std::exchange(state_->observers, {})) observer->on_view_closed();
 }
 
 const ViewDefinition& View::definition() const { return state_->definition; }
 const columnar::Schema& View::schema() const { return *state_->definition.plan->schema; }
-size_t View::rows() const { return state_->visible().size(); }
+size_t View::rows() const {
+  return state_->lent && state_->lent->is_catching_up ? state_->lent->statistics.state_rows : state_->visible().size();
+}
+
 uint64_t View::changed_epoch() const { return state_->changed_epoch; }
 const std::string& View::name() const { return state_->definition.name; }
 const std::vector<std::string>& View::inputs() const { return state_->graph.inputs(); }
@@ -224,20 +266,50 @@ Step View::finish_epoch(const Frontier& at) {
 }
 
 void View::publish(const Frontier& at) {
+  take_back_rows();
   state_->note(std::exchange(state_->failed_rows, {}));
   state_->published.work_on_indexes();
   if (state_->large) return state_->publish_large_epoch(at.epoch);
   if (state_->changes.empty()) return state_->publication.on_changed();
-  const std::vector<Batch> changes = state_->take_changes();
+  const std::vector<Batch> changes = state_->take_published_changes(at.epoch);
   state_->published.apply(changes);
-  state_->changed_epoch = at.epoch;
   state_->publication.on_changed();
-  for (const Batch& batch : changes) state_->applied_rows += batch.rows;
   for (ViewObserver* const observer : state_->observers) observer->on_view_changed(changes);
 }
 
+bool View::can_lend_rows() const {
+  return !state_->large && state_->observers.empty() && !publication().is_active() && row_table().rows().versions() == nullptr;
+}
+
+std::shared_ptr<RowLoan> View::lend_rows(Callback<> work, bool is_catching_up) {
+  WEIR_ASSERT(can_lend_rows(), name());
+  state_->lent = {std::make_shared<RowLoan>(work), state_->row_statistics(), 0, is_catching_up};
+  return state_->lent->loan;
+}
+
+std::shared_ptr<RowLoan> View::publish_later(const Frontier& at, bool is_catching_up) {
+  State* const state = state_.get();
+  const auto apply = [state] {
+    state->published.work_on_indexes();
+    state->published.apply(std::exchange(state->lent_changes, {}));
+  };
+  std::shared_ptr<RowLoan> loan = lend_rows(apply, is_catching_up);
+  state->note(std::exchange(state->failed_rows, {}));
+  state->lent->pending_bytes = state->change_bytes + static_cast<size_t>(std::max<int64_t>(state->growth_bytes, 0));
+  state->lent_changes = state->take_published_changes(at.epoch);
+  return loan;
+}
+
+void View::take_back_rows() const { state_->take_back_rows(); }
+std::array<Table*, 2> View::lendable_tables() const { return {&state_->published.table(), &state_->published.indexes().table()}; }
+
 const Table& View::row_table() const { return state_->visible().table(); }
-void View::set_indexes(std::vector<std::vector<size_t>> indexes) { state_->published.indexes().set_wanted(std::move(indexes)); }
+
+void View::set_indexes(std::vector<std::vector<size_t>> indexes) {
+  take_back_rows();
+  state_->published.indexes().set_wanted(std::move(indexes));
+}
+
 void View::add_observer(ViewObserver& observer) { state_->observers.push_back(&observer); }
 void View::remove_observer(ViewObserver& observer) { std::erase(state_->observers, &observer); }
 
@@ -249,12 +321,13 @@ std::vector<Table*> View::tables() {
 
 std::vector<Table*> View::spillable_tables() {
   std::vector<Table*> all = state_->graph.spillable_tables();
-  all.insert(all.end(), {&state_->published.table(), &state_->published.indexes().table()});
+  if (!state_->lent) std::ranges::copy(lendable_tables(), std::back_inserter(all));
   return all;
 }
 
 std::vector<Table*> View::tables_to_spill_now() {
   if (!state_->large || state_->previous != nullptr) return {};
+  take_back_rows();
   std::vector<Table*> copied = result_tables();
   std::erase_if(copied, [](const Table* table) { return spillable_bytes(*table) <= kCopiedRowBytesMax; });
   return copied;
@@ -304,7 +377,7 @@ void View::publish_replicated(uint64_t epoch) {
 size_t View::pending_bytes() const {
   const size_t large_bytes =
       (state_->large ? state_->large->listed_bytes : 0) + (state_->previous != nullptr ? state_->previous->bytes() : 0);
-  return state_->graph.pending_bytes() + large_bytes + state_->change_bytes +
+  return state_->graph.pending_bytes() + large_bytes + state_->change_bytes + (state_->lent ? state_->lent->pending_bytes : 0) +
          static_cast<size_t>(std::max<int64_t>(state_->growth_bytes, 0));
 }
 
@@ -323,17 +396,13 @@ void View::on_restored() {
   state_->publication.on_changed();
 }
 
-bool View::needs_epoch(TimestampUs now) const { return state_->graph.needs_epoch(now) || state_->published.indexes().has_work(); }
+bool View::needs_epoch(TimestampUs now) const {
+  return state_->graph.needs_epoch(now) || (!state_->lent && state_->published.indexes().has_work());
+}
 
 std::vector<StepStatistics> View::statistics() const {
   std::vector<StepStatistics> steps = state_->graph.statistics();
-  const Table& rows = state_->published.table();
-  const Table& indexes = state_->published.indexes().table();
-  steps.push_back({.input_rows = state_->applied_rows,
-                   .output_rows = state_->applied_rows,
-                   .state_rows = state_->visible().size(),
-                   .memory_bytes = rows.bytes() + indexes.bytes(),
-                   .spilled_bytes = rows.spilled_bytes() + indexes.spilled_bytes()});
+  steps.push_back(state_->row_statistics());
   return steps;
 }
 

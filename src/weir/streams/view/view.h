@@ -4,17 +4,21 @@
 //
 // Owner: the job.
 //
-// Shard: runs on the job's shard. Other threads read its snapshots.
+// Shard: runs on the job's shard. Other threads read its snapshots, and may borrow rows that nobody reads (row_loan.h).
 #pragma once
 
+#include <array>
 #include <optional>
+#include <utility>
 
+#include "weir/base/callback.h"
 #include "weir/streams/graph.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {
 
+class RowLoan;
 class SnapshotSource;
 class ViewPublication;
 class ViewSnapshot;
@@ -67,6 +71,16 @@ class View final : public Dataflow {
   void add_observer(ViewObserver& observer);
   void remove_observer(ViewObserver& observer);
 
+  // Whether nobody has read or observes the rows, so that they may be lent.
+  bool can_lend_rows() const;
+  // Lends the tables of the rows and of the indexes. Every call that needs them takes them back, except that rows() may lag
+  // behind if `is_catching_up`.
+  std::shared_ptr<RowLoan> lend_rows(Callback<> work, bool is_catching_up);
+  // Like publish(), but the loan applies the changes.
+  std::shared_ptr<RowLoan> publish_later(const Frontier& at, bool is_catching_up);
+  void take_back_rows() const;
+  std::array<Table*, 2> lendable_tables() const;
+
   const std::string& name() const override;
   DataflowKind kind() const override { return DataflowKind::kView; }
   std::string plan_text() const override;
@@ -107,5 +121,6 @@ class View final : public Dataflow {
 inline const View* as_view(const Dataflow& dataflow) {
   return dataflow.kind() == DataflowKind::kView ? static_cast<const View*>(&dataflow) : nullptr;
 }
+inline View* as_view(Dataflow& dataflow) { return const_cast<View*>(as_view(std::as_const(dataflow))); }
 
 }  // namespace weir::streams

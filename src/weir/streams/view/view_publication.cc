@@ -60,6 +60,7 @@ void ViewPublication::on_changed() {
 }
 
 bool ViewPublication::prepare_step() {
+  view_.take_back_rows();
   is_active_ = true;
   if (readers_ == nullptr) readers_ = std::make_shared<ViewReaders>(view_.layout());
   rows_.set_top_rows(&readers_->top_rows);
