@@ -261,6 +261,9 @@ class Script {
     } else if (command == "\\state") {
       const auto rows = static_cast<int64_t>(views_.state_rows(view));
       expect(rest.ends_with(" exactly") ? rows == std::stoll(rest) : rows <= std::stoll(rest), rows);
+    } else if (command == "\\written") {
+      const int64_t rows = views_.take_written_rows(view);
+      expect(rows <= std::stoll(rest), rows);
     } else if (command == "\\late") {
       expect(views_.late_rows(view) == std::stoll(rest), views_.late_rows(view));
     } else if (command == "\\output") {

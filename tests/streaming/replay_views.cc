@@ -259,6 +259,7 @@ void Views::store(Member& member, const std::vector<streams::Table*>& tables) {
   for (streams::Table* const table : tables) {
     std::map<std::string, std::string>& stored = member.stored[table->name()];
     table->take_changes([&](std::string_view key, std::optional<std::string_view> row) {
+      ++member.written_rows;
       if (row)
         stored[std::string(key)] = *row;
       else
@@ -302,6 +303,10 @@ RowWeights Views::rows(const std::string& view) const {
 
 RowWeights Views::take_changes(const std::string& view) {
   return std::exchange(members_[static_cast<size_t>(&member(view) - members_.data())].changes, {});
+}
+
+int64_t Views::take_written_rows(const std::string& view) {
+  return std::exchange(members_[static_cast<size_t>(&member(view) - members_.data())].written_rows, 0);
 }
 
 uint64_t Views::state_rows(const std::string& name) const {

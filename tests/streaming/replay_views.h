@@ -63,6 +63,7 @@ class Views {
   RowWeights rows(const std::string& view) const;
   RowWeights take_changes(const std::string& view);
   uint64_t state_rows(const std::string& view) const;
+  int64_t take_written_rows(const std::string& view);
   int64_t late_rows(const std::string& view) const;
   int64_t failed_rows(const std::string& view) const;
   // Applies to all sources, until the next record.
@@ -95,6 +96,7 @@ class Views {
     std::map<std::string, std::map<std::string, std::string>> stored = {};  // the content of the epoch log, by table
     RowWeights changes = {};
     int64_t late_before_restart = 0;
+    int64_t written_rows = 0;
     streams::Watermark watermark = streams::Watermark::unknown();
     bool is_new = true;
     size_t steps = 0;  // in this epoch

@@ -71,6 +71,8 @@ struct PlannerRules {
   bool compares_json_by_value = version >= 7;   // the jsonb numbers 1e40 and 10e39 are equal, and have one key
   bool reads_connect_schemas = version >= 7;    // the dates, times and decimals in Kafka Connect's envelope of a JSON record
   bool checks_change_events = version >= 7;     // a source of Debezium's events stops at one whose values it cannot know
+  bool marks_subquery_rows = version >= 7;      // IN and EXISTS join whether a subquery has rows and NULLs, not their numbers
+  bool shares_window_arguments = version >= 7;  // a window function reads an argument from its ORDER BY column
   bool trims_captured_chars = version >= 7;     // a new PostgreSQL source removes the padding of char(n)
 
   // Functions follow PostgreSQL at the ends of their ranges and for rare template patterns; docs/internals/columnar.md lists

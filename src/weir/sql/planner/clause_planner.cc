@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
@@ -18,6 +17,13 @@ namespace {
 // Whether `expr` has ANY or ALL before a subquery, and is not the same as IN or NOT IN.
 bool is_quantified_subquery(const Expr& expr) {
   return expr.kind == Expr::Kind::kInQuery && expr.words[0].text != "in" && expr.words[0].text != (expr.is_negated ? "<>" : "=");
+}
+
+std::vector<std::string_view> deciding_bounds(std::string_view comparison, bool is_all) {
+  if (comparison == "<" || comparison == "<=") return {is_all ? "min" : "max"};
+  if (comparison == ">" || comparison == ">=") return {is_all ? "max" : "min"};
+  if (comparison == "=" || comparison == "<>") return {"min", "max"};
+  return {};
 }
 
 }  // namespace
@@ -128,8 +134,7 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
     WEIR_CHECK(bind_in(expr, binder, subquery));
   ExpressionPtr value =
       placeholder(subquery.type, fmt::format("query {}", planner_.generate_column_name("value")), subquery.slot);
-  constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
-  subquery.needs_only_bounds = is_quantified && is_among(kComparisons, expr.words[0].text);
+  if (is_quantified) subquery.bounds = deciding_bounds(expr.words[0].text, expr.is_negated);
   subqueries_.push_back(std::move(subquery));
   if (is_quantified) {
     WEIR_TRY(ExpressionPtr left, binder.bind_operand(*expr.operands[0]));

@@ -81,7 +81,8 @@ class ClausePlanner final : public BindContext {
     std::vector<ExpressionPtr> right;
     columnar::Type type;  // the result type
     Slot slot;
-    bool needs_only_bounds = false;  // of an array: its least and greatest element, and whether one is NULL
+    // For ANY or ALL: "min", "max" or both, if they decide the comparison together with whether a value is NULL.
+    std::vector<std::string_view> bounds = {};
   };
   struct Window {
     std::vector<ExpressionPtr> partition;

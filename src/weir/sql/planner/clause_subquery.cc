@@ -30,6 +30,13 @@ Aggregate count_of(ExpressionPtr value) {
   return std::move(*count);
 }
 
+// NULL if there is no row. Unlike a count, it rarely changes.
+Aggregate any_of(ExpressionPtr condition) {
+  Result<Aggregate> any = columnar::make_aggregate("bool_or", std::move(condition), false, nullptr);
+  WEIR_ASSERT(any.has_value(), any.error().message());
+  return std::move(*any);
+}
+
 Aggregate array_of_values(const Query& query) {
   const columnar::Schema& schema = *query.plan->schema;
   std::vector<columnar::SortKey> order;
@@ -57,6 +64,19 @@ std::vector<JoinKey> keys_for_groups(const std::vector<ExpressionPtr>& outer_val
   std::vector<JoinKey> keys;
   for (size_t i = 0; i < outer_values.size(); ++i) keys.push_back({outer_values[i], column_of(groups, i), nulls_equal});
   return keys;
+}
+
+// The distinct outer values of `query`, followed by the results of `x IS NULL` for which `x IN (query)` is NULL without a match:
+// true if the query has a row, and also false if its `value` is NULL in one.
+PlanPtr cases_without_result(const Query& query, const ExpressionPtr& value, const std::vector<std::string>& names) {
+  const auto marked = [&](const PlanPtr& rows, bool is_null) {
+    std::vector<ExpressionPtr> columns = outer_columns_of(query);
+    columns.push_back(boolean_literal(is_null));
+    return mapped(rows, std::move(columns), names);
+  };
+  const PlanPtr all =
+      union_all({marked(query.plan, true), marked(filtered(query.plan, {checked_call("is null", {value})}), false)});
+  return grouped(all, columns_of(*all->schema), {}, names);
 }
 
 }  // namespace
@@ -93,7 +113,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   }
   if (subquery.kind == Expr::Kind::kInQuery) return attach_in_subquery(std::move(plan), subquery, keys, by);
   if (subquery.kind == Expr::Kind::kExists && is_optimized) return attach_exists(plan, subquery, std::move(keys));
-  if (PlanPtr bounded = subquery.needs_only_bounds ? attach_bounds(plan, subquery, keys) : nullptr) return bounded;
+  if (PlanPtr bounded = subquery.bounds.empty() ? nullptr : attach_bounds(plan, subquery, keys)) return bounded;
 
   if (is_total) {
     const size_t first = query.plan->schema->fields.size() - outer_columns.size();
@@ -110,12 +130,15 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
     return names;
   };
   const size_t before = plan->schema->fields.size();
-  const bool is_count = subquery.kind == Expr::Kind::kExists;
-  const PlanPtr result =
-      grouped(query.plan, outer_columns, {is_count ? count_of(nullptr) : array_of_values(query)}, names_for("found"));
+  const bool is_exists = subquery.kind == Expr::Kind::kExists;
+  const bool is_marked = is_exists && planner_.rules().marks_subquery_rows;
+  const Aggregate aggregate = is_marked ? any_of(boolean_literal(true)) : is_exists ? count_of(nullptr) : array_of_values(query);
+  const PlanPtr result = grouped(query.plan, outer_columns, {aggregate}, names_for("found"));
   plan = joined(plan, result, keys, true, false);
   const ExpressionPtr found = column_of(*plan->schema, before + outer_columns.size());
-  if (is_count) {
+  if (is_marked) {
+    *subquery.slot = checked_call("is not null", {found});
+  } else if (is_exists) {
     const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});
     *subquery.slot = must_succeed(columnar::make_call(">", {must_succeed(columnar::make_call("coalesce", {found, none})), none}));
   } else if (subquery.kind == Expr::Kind::kArrayQuery) {
@@ -144,23 +167,27 @@ PlanPtr ClausePlanner::attach_exists(const PlanPtr& plan, Subquery& subquery, st
   return all;
 }
 
-// The array has the least value, the greatest value, and NULL if there is one. It is empty if the subquery has no rows.
+// The array has the bounds that decide the comparison, and NULL if there is one. It is empty if the subquery has no rows.
 PlanPtr ClausePlanner::attach_bounds(const PlanPtr& plan, Subquery& subquery, const std::vector<JoinKey>& keys) const {
   const ExpressionPtr value = column_of(*subquery.query.plan->schema, 0);
-  Result<Aggregate> least = columnar::make_aggregate("min", value, false, nullptr);
-  Result<Aggregate> greatest = columnar::make_aggregate("max", value, false, nullptr);
-  if (!least || !greatest) return nullptr;
+  std::vector<Aggregate> aggregates = {any_of(checked_call("is null", {value}))};
   std::vector<std::string> names;
   for (size_t i = 0; i < keys.size(); ++i) names.push_back(planner_.generate_column_name("outer"));
-  for (const std::string_view name : {"min", "max", "rows", "values"}) names.push_back(planner_.generate_column_name(name));
-  const PlanPtr bounds = grouped(subquery.query.plan, outer_columns_of(subquery.query),
-                                 {*least, *greatest, count_of(nullptr), count_of(value)}, std::move(names));
+  names.push_back(planner_.generate_column_name("nulls"));
+  for (const std::string_view name : subquery.bounds) {
+    Result<Aggregate> bound = columnar::make_aggregate(name, value, false, nullptr);
+    if (!bound) return nullptr;
+    aggregates.push_back(std::move(*bound));
+    names.push_back(planner_.generate_column_name(name));
+  }
+  const PlanPtr bounds = grouped(subquery.query.plan, outer_columns_of(subquery.query), std::move(aggregates), std::move(names));
   PlanPtr all = joined(plan, bounds, keys, true, false);
   const auto at = [&](size_t i) { return column_of(*all->schema, plan->schema->fields.size() + keys.size() + i); };
-  const ExpressionPtr third = must_succeed(columnar::make_case({{checked_call("=", {at(2), at(3)}), at(0)}}, nullptr));
-  const ExpressionPtr has_rows = checked_call(">", {at(2), columnar::make_literal({{TypeKind::kBigint}, int64_t{0}})});
-  *subquery.slot = must_succeed(columnar::make_case({{has_rows, checked_call("array", {at(0), at(1), third})}},
-                                                    columnar::make_literal({subquery.type, std::string()})));
+  const ExpressionPtr third = must_succeed(columnar::make_case({{checked_call("not", {at(0)}), at(1)}}, nullptr));
+  const ExpressionPtr has_rows = checked_call("is not null", {at(0)});
+  *subquery.slot =
+      must_succeed(columnar::make_case({{has_rows, checked_call("array", {at(1), at(subquery.bounds.size()), third})}},
+                                       columnar::make_literal({subquery.type, std::string()})));
   return all;
 }
 
@@ -221,6 +248,19 @@ PlanPtr ClausePlanner::attach_in_subquery(PlanPtr plan, Subquery& subquery, cons
   }
   const ExpressionPtr is_found =
       must_succeed(columnar::make_call("is not null", {column_of(*plan->schema, before + outer_columns)}));
+  if (planner_.rules().marks_subquery_rows && planner_.is_stored_query()) {
+    // Each row joins only the fact that makes its result NULL, so a change of the other fact does not touch it.
+    more_names.push_back(planner_.generate_column_name("null"));
+    const PlanPtr unknown = cases_without_result(query, subquery.right[0], more_names);
+    std::vector<JoinKey> case_keys = keys;
+    case_keys.push_back({.left = checked_call("is null", {value}), .right = column_of(*unknown->schema, outer_columns)});
+    plan = joined(plan, unknown, std::move(case_keys), true, false);
+    const ExpressionPtr is_unknown = checked_call("is not null", {column_of(*plan->schema, plan->schema->fields.size() - 1)});
+    *subquery.slot = must_succeed(
+        columnar::make_case({{is_found, boolean_literal(true)}, {is_unknown, columnar::make_literal({{TypeKind::kBoolean}, {}})}},
+                            boolean_literal(false)));
+    return plan;
+  }
   more_names.push_back(planner_.generate_column_name("rows"));
   more_names.push_back(planner_.generate_column_name("values"));
   for (size_t i = 0; i < outer_columns; ++i) more_names[i] = planner_.generate_column_name("outer");

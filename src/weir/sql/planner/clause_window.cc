@@ -318,8 +318,13 @@ PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, 
   for (Window* const window : windows) {
     streams::RankFunction& function = functions.emplace_back(window->function);
     for (size_t i = 0; i < window->arguments.size(); ++i) {
-      (i == 0 ? function.argument : function.otherwise) = columns.size();
-      columns.push_back(window->arguments[i]->substitute(by));
+      ExpressionPtr argument = window->arguments[i]->substitute(by);
+      const std::optional<size_t> column = rules().shares_window_arguments ? as_column(*argument) : std::nullopt;
+      const auto is_argument = [&](const columnar::SortKey& key) { return as_column(*key.value->substitute(by)) == column; };
+      const bool is_shared = column && std::ranges::any_of(window->order, is_argument);
+      (i == 0 ? function.argument : function.otherwise) = is_shared ? *column : columns.size();
+      if (is_shared) continue;
+      columns.push_back(std::move(argument));
       names.push_back(planner_.generate_column_name("argument"));
     }
   }
