@@ -9,6 +9,7 @@
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/position_sort.h"
+#include "weir/streams/ops/rank/over_blocks.h"
 #include "weir/streams/ops/rank/rank_operators.h"
 #include "weir/streams/ops/rank/rank_row.h"
 
@@ -38,6 +39,14 @@ class SegmentFrames {
     const std::string_view end = bound(row, end_bound_);
     while (last_.end < segment_.end && compare_positions(rows_[last_.end].key.order(), end) <= 0) ++last_.end;
     return {last_.begin, std::max(last_.begin, last_.end)};
+  }
+
+  // An OverBlocks::InFrame for the frame of `row`, whose start is bounded.
+  auto in_frame_of(size_t row) const {
+    return [this, row](std::string_view order, size_t distance) {
+      if (!frame_.counts_rows) return order >= bound(row, begin_bound_);
+      return *frame_.begin <= -static_cast<int64_t>(row - segment_.begin + distance);
+    };
   }
 
  private:
@@ -166,9 +175,10 @@ class OverNthValue final : public OverFunction {
 // Carry, if the frame's start is unbounded: the state of the aggregate.
 class OverAggregate final : public OverFunction {
  public:
-  OverAggregate(const RankFunction& function, std::span<const ExpressionPtr> offsets)
+  OverAggregate(const RankFunction& function, std::span<const ExpressionPtr> offsets, OverBlocks* blocks)
       : frames_(function.frame, offsets),
-        aggregate_(function),
+        own_(function),
+        blocks_(blocks),
         argument_(function.argument),
         is_running_(!function.frame.begin) {}
 
@@ -177,34 +187,43 @@ class OverAggregate final : public OverFunction {
     values_ = argument_ ? columns[*argument_] : nullptr;
     const size_t carried_end = frames_.begin(rows, segment);
     seen_ = {segment.rows.begin, is_running_ ? carried_end : segment.rows.begin};
-    if (is_running_) aggregate_.restore(carry);
+    if (is_running_) own_.restore(carry);
     carry_.clear();
+    aggregate_ = &own_;
+    if (blocks_ == nullptr || !segment.is_cut || segment.targets.begin == segment.targets.end) return;
+    const auto in_first = frames_.in_frame_of(segment.targets.begin);
+    const auto in_last = frames_.in_frame_of(segment.targets.end - 1);
+    const RankKey& first = rows[segment.rows.begin].key;
+    if (in_first(first.order(), 0)) aggregate_ = &blocks_->begin(first, in_first, in_last);
   }
   void evaluate(size_t row, ColumnBuilder& into, std::string& carry, RowErrors& errors) override {
     const RowRange frame = frames_.of(row);
+    if (aggregate_ != &own_) blocks_->advance(frames_.in_frame_of(row));
     if (frame.end > seen_.end) {
-      aggregate_.add(values_, {std::max(seen_.end, frame.begin), frame.end}, 1);
+      aggregate_->add(values_, {std::max(seen_.end, frame.begin), frame.end}, 1);
       carry_.clear();
     }
-    if (frame.begin > seen_.begin) aggregate_.add(values_, {seen_.begin, std::min(frame.begin, seen_.end)}, -1);
+    if (frame.begin > seen_.begin) aggregate_->add(values_, {seen_.begin, std::min(frame.begin, seen_.end)}, -1);
     seen_ = frame;
-    aggregate_.finish(into, errors);
+    aggregate_->finish(into, errors);
     if (!is_running_) return;
-    if (carry_.empty()) aggregate_.save(carry_);
+    if (carry_.empty()) own_.save(carry_);
     carry += carry_;
   }
   void end() override {
     if (!is_running_) {
-      aggregate_.add(values_, seen_, -1);
-      aggregate_.restore({});
+      aggregate_->add(values_, seen_, -1);
+      aggregate_ == &own_ ? own_.restore({}) : blocks_->end();
     }
-    aggregate_.release_removed();
+    own_.release_removed();
     values_.reset();
   }
 
  private:
   SegmentFrames frames_;
-  FrameAggregate aggregate_;
+  FrameAggregate own_;
+  OverBlocks* blocks_;
+  FrameAggregate* aggregate_ = nullptr;  // `own_`, or that of `blocks_` if the frames begin before the segment
   std::optional<size_t> argument_;
   bool is_running_;
   ColumnPtr values_;
@@ -236,12 +255,21 @@ bool is_incremental(const RankFunction& function) {
   return function.kind == kNthValue || frame.begin || has_small_running_state(*function.aggregate);
 }
 
-std::unique_ptr<OverFunction> make_over_function(const RankFunction& function, std::span<const ExpressionPtr> offsets) {
+bool has_blocks(const RankFunction& function) {
+  using enum columnar::AggregateExtension::Function;
+  if (function.kind != RankFunction::Kind::kAggregate || !function.frame.begin) return false;
+  const auto& extension = function.aggregate->extension;
+  const bool keeps_values = extension != nullptr && (extension->function == kMaxBy || extension->function == kMinBy);
+  return has_small_running_state(*function.aggregate) && !keeps_values;
+}
+
+std::unique_ptr<OverFunction> make_over_function(const RankFunction& function, std::span<const ExpressionPtr> offsets,
+                                                 OverBlocks* blocks) {
   WEIR_ASSERT(is_incremental(function), function.name);
   switch (function.kind) {
     case RankFunction::Kind::kLagLead: return std::make_unique<OverLagLead>(function);
     case RankFunction::Kind::kNthValue: return std::make_unique<OverNthValue>(function, offsets);
-    case RankFunction::Kind::kAggregate: return std::make_unique<OverAggregate>(function, offsets);
+    case RankFunction::Kind::kAggregate: return std::make_unique<OverAggregate>(function, offsets, blocks);
     default: return std::make_unique<OverNumbering>(function.kind);
   }
 }

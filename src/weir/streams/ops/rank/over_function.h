@@ -20,8 +20,11 @@ namespace weir::streams {
 // frames of that row and of all targets.
 struct OverSegment {
   RowRange rows;
-  RowRange targets;  // the rows to compute
+  RowRange targets;     // the rows to compute
+  bool is_cut = false;  // the frames of functions with blocks may begin before `rows`
 };
+
+class OverBlocks;
 
 class OverFunction {
  public:
@@ -35,7 +38,10 @@ class OverFunction {
   virtual void end() {}
 };
 
-// `offsets`: the RANGE offsets whose keys are in OverRow::bounds.
-std::unique_ptr<OverFunction> make_over_function(const RankFunction& function, std::span<const ExpressionPtr> offsets);
+// Whether it is an aggregate over a moving frame that OverBlocks can summarize.
+bool has_blocks(const RankFunction& function);
+// `offsets`: the RANGE offsets whose keys are in OverRow::bounds. `blocks` is null unless has_blocks().
+std::unique_ptr<OverFunction> make_over_function(const RankFunction& function, std::span<const ExpressionPtr> offsets,
+                                                 OverBlocks* blocks);
 
 }  // namespace weir::streams

@@ -14,6 +14,9 @@ constexpr size_t kPrunedPartitionsPerChange = 2;
 // A pass begins when event time has advanced by this fraction of the delay, and at least by a second.
 constexpr int64_t kPruningPassesPerDelay = 8;
 constexpr int64_t kPruningIntervalUsMin = 1'000'000;
+// A pass reads the last frame of each partition. After longer frames, it waits for one change per this many rows.
+constexpr size_t kPrunedFrameRowsMax = 1024;
+constexpr size_t kPruningReadsPerChange = 16;
 
 }  // namespace
 
@@ -29,8 +32,9 @@ bool OverPruning::run(TimestampUs watermark, size_t changes) {
 bool OverPruning::prune_by_order(TimestampUs watermark, size_t changes) {
   const TimestampUs until = input_.advance(watermark, std::nullopt);
   if (!next_partition_) {
+    unpaid_rows_ -= std::min(unpaid_rows_, kPruningReadsPerChange * changes);
     const int64_t interval_us = std::max(closing_.delay_us / kPruningPassesPerDelay, kPruningIntervalUsMin);
-    if (until == kNoTime || until < shifted_time(pass_until_, interval_us)) return true;
+    if (unpaid_rows_ > 0 || until == kNoTime || until < shifted_time(pass_until_, interval_us)) return true;
     pass_until_ = until;
     next_partition_.emplace();
   }
@@ -52,9 +56,12 @@ bool OverPruning::prune_by_order(TimestampUs watermark, size_t changes) {
       needed_.clear();
       const RankKey position{open, first->key.partition_size, static_cast<uint32_t>(open.size() - partition.size())};
       rows_.load_before(position, true, needed_);
-      if (is_memory_denied() || !pruning_.erase_range(partition, needed_.front().chunk.key)) return false;
+      if (is_memory_denied()) return false;
+      for (OverBlocks& blocks : blocks_) blocks.keep_between(partition, needed_.front().key.bytes, partition + '\xFF');
+      if (!pruning_.erase_range(partition, needed_.front().chunk.key)) return false;
       rows_.trim_chunk(needed_.front());
       rows_.flush();
+      if (needed_.size() > kPrunedFrameRowsMax) unpaid_rows_ += needed_.size();
     }
     next_partition_ = partition + '\xFF';  // no ascending key begins with this byte
     if (!pruning_.add_work()) return false;

@@ -15,20 +15,25 @@ constexpr uint64_t kCopyNumberBit = uint64_t{1} << 63;  // is set in every store
 }  // namespace
 
 OverReach::OverReach(std::span<const RankFunction> functions) {
-  const auto add_rows = [&](std::optional<int64_t> offset) {
+  const auto add_rows = [&](std::optional<int64_t> offset, bool loads = true) {
     if (offset && *offset < 0) rows_before = std::max(rows_before, static_cast<uint64_t>(-*offset));
+    if (offset && *offset < 0 && loads) loaded_rows_before = std::max(loaded_rows_before, static_cast<uint64_t>(-*offset));
     if (offset && *offset > 0) rows_after = std::max(rows_after, static_cast<uint64_t>(*offset));
   };
-  const auto add_offset = [&](const ExpressionPtr& offset) {
-    if (offset != nullptr && std::ranges::find(offsets, offset->text(), &columnar::Expression::text) == offsets.end())
-      offsets.push_back(offset);
+  const auto add_offset = [&](const ExpressionPtr& offset, bool loads = true) {
+    if (offset == nullptr) return;
+    const auto at =
+        static_cast<size_t>(std::ranges::find(offsets, offset->text(), &columnar::Expression::text) - offsets.begin());
+    if (at == offsets.size()) offsets.push_back(offset);
+    is_loaded.resize(offsets.size());
+    if (loads) is_loaded[at] = true;
   };
   for (const RankFunction& function : functions) {
     if (function.kind == RankFunction::Kind::kLagLead) add_rows(function.offset);
     if (function.kind != RankFunction::Kind::kNthValue && function.kind != RankFunction::Kind::kAggregate) continue;
-    add_rows(function.frame.begin);
+    add_rows(function.frame.begin, !has_blocks(function));
     add_rows(function.frame.end);
-    add_offset(function.frame.begin_offset);
+    add_offset(function.frame.begin_offset, !has_blocks(function));
     add_offset(function.frame.end_offset);
     has_range = has_range || !function.frame.counts_rows;
   }
@@ -48,6 +53,12 @@ bool OverReach::reaches_ahead(const OverRow& row, std::string_view order, uint64
     if (take_sized(bounds) >= order) return true;
   }
   return false;
+}
+
+bool OverReach::must_load(const OverRow& row, std::string_view order, uint64_t distance) const {
+  if (distance <= loaded_rows_before || (has_range && row.key.order() <= order)) return true;
+  std::string_view bounds = row.bounds;
+  return std::ranges::any_of(is_loaded, [&](bool loads) { return take_sized(bounds) <= order && loads; });
 }
 
 uint64_t OverRows::copy_number_of(const OverRow& row) {
@@ -131,25 +142,32 @@ void OverRows::flush() {
   next_chunk_.reset();
 }
 
-size_t OverRows::load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows) {
+void OverRows::scan_back(std::string_view partition, std::string_view before, FunctionRef<bool(const OverRow&)> visit) const {
+  table_.scan_back(before, [&](std::string_view key, std::string_view value) {
+    if (!key.starts_with(partition)) return false;
+    OverRow row = first_row_of({key, value});
+    chunk_rows_.assign(1, row);
+    while (advance_in_chunk(row) && row.key.bytes < before) chunk_rows_.push_back(row);
+    return std::all_of(chunk_rows_.rbegin(), chunk_rows_.rend(), visit);
+  });
+}
+
+size_t OverRows::load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows, bool* is_cut) {
   const size_t begin = rows.size();
   size_t reaching = 0;
-  const auto load = [&](const OverRow& row) {
+  scan_back(position.partition(), position.bytes, [&](const OverRow& row) {
     const size_t loaded = rows.size() - begin;
     if (loaded == reaching) {
       if (is_change && reach_.reaches_ahead(row, position.order(), loaded + 1)) ++reaching;
     } else if (!reach_.reaches_back(rows[begin + reaching], row.key.order(), loaded - reaching + 1)) {
       return false;  // the distance is from the first target, because only its ROWS frames are needed
+    } else if (is_cut != nullptr && loaded - reaching >= kOverBlockRows &&
+               !reach_.must_load(rows[begin + reaching], row.key.order(), loaded - reaching + 1)) {
+      *is_cut = true;
+      return false;
     }
     rows.push_back(row);
     return charge_memory(sizeof row + row.key.bytes.size());
-  };
-  table_.scan_back(position.bytes, [&](std::string_view key, std::string_view value) {
-    if (!key.starts_with(position.partition())) return false;
-    OverRow row = first_row_of({key, value});
-    chunk_rows_.assign(1, row);
-    while (advance_in_chunk(row) && row.key.bytes < position.bytes) chunk_rows_.push_back(row);
-    return std::all_of(chunk_rows_.rbegin(), chunk_rows_.rend(), load);
   });
   std::reverse(rows.begin() + static_cast<ptrdiff_t>(begin), rows.end());
   return reaching;

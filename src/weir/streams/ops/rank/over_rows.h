@@ -20,17 +20,25 @@
 
 namespace weir::streams {
 
+// The rows of a block (over_blocks.h). A shorter frame is loaded as a whole.
+inline constexpr size_t kOverBlockRows = 128;
+
 // How far from a row the bounded parts of its frames extend, over all functions of a step.
 struct OverReach {
   uint64_t rows_before = 0;
   uint64_t rows_after = 0;
   bool has_range = false;              // a frame extends to the row's peers, or to its bounds
   std::vector<ExpressionPtr> offsets;  // the distinct offsets of RANGE
+  // The same without the starts of the frames that have blocks.
+  uint64_t loaded_rows_before = 0;
+  std::vector<bool> is_loaded;  // for each of `offsets`
 
   explicit OverReach(std::span<const RankFunction> functions);
   // Whether `row` reaches a row with the key of ORDER BY `order` that is `distance` rows before it, or after it.
   bool reaches_back(const OverRow& row, std::string_view order, uint64_t distance) const;
   bool reaches_ahead(const OverRow& row, std::string_view order, uint64_t distance) const;
+  // Like reaches_back(), but without the frames that have blocks.
+  bool must_load(const OverRow& row, std::string_view order, uint64_t distance) const;
 };
 
 class OverRows {
@@ -81,9 +89,13 @@ class OverRows {
       return visit(row) && visit_after(row);
     });
   }
+  // Calls visit(row) for the rows of `partition` before the key `before`, from the last one, until it returns false. It must not
+  // be called again within `visit`.
+  void scan_back(std::string_view partition, std::string_view before, FunctionRef<bool(const OverRow&)> visit) const;
   // Appends rows that precede `position` to `rows`, in order: those that reach it if it `is_change`, the row before these, and
-  // the rows which that one reaches. Returns the number of the first kind, which come last.
-  size_t load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows);
+  // the rows which that one reaches. Returns the number of the first kind, which come last. With `is_cut`, it omits the earlier
+  // rows of long frames that have blocks, and reports whether there are any.
+  size_t load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows, bool* is_cut = nullptr);
 
  private:
   static uint64_t copy_number_of(const OverRow& row);
@@ -99,7 +111,7 @@ class OverRows {
   size_t read_bytes_ = 0;
   // Buffers.
   std::string copy_key_;
-  std::vector<OverRow> chunk_rows_;
+  mutable std::vector<OverRow> chunk_rows_;
 };
 
 }  // namespace weir::streams

@@ -23,6 +23,7 @@
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/position_sort.h"
+#include "weir/streams/ops/rank/over_blocks.h"
 #include "weir/streams/ops/rank/over_function.h"
 #include "weir/streams/ops/rank/over_pruning.h"
 #include "weir/streams/ops/rank/over_rows.h"
@@ -43,12 +44,15 @@ class OverWindow final : public Operator {
         input_(step, name, closing),
         codec_(step.inputs[0]->schema),
         rows_(step, name, has_chunks ? kOverChunkRowsMax : 1),
-        pruning_(rows_, input_, closing),
+        pruning_(rows_, blocks_, input_, closing),
         output_(step.schema) {
     WEIR_ASSERT(!step.first && step.skipped == 0 && !input_.has_ttl(), name);
     for (const ExpressionPtr& offset : rows_.reach().offsets) bounds_.emplace_back(step.order.at(0), offset);
     bound_keys_.resize(bounds_.size());
-    for (const RankFunction& function : step.ranks) functions_.push_back(make_over_function(function, rows_.reach().offsets));
+    for (const RankFunction& function : step.ranks) {
+      OverBlocks* const blocks = has_blocks(function) ? &blocks_.emplace_back(function, rows_, step.inputs[0]->schema) : nullptr;
+      functions_.push_back(make_over_function(function, rows_.reach().offsets, blocks));
+    }
     for (const columnar::Field& field : schema_->fields) builders_.emplace_back(field.type);
   }
 
@@ -85,6 +89,7 @@ class OverWindow final : public Operator {
     changed_sizes_ = std::vector<KeySizes>();
     changed_bytes_ = 0;
     next_change_ = 0;
+    if (block_bytes() > kBlockBytesMax) clear_blocks();
     return output_.end_step(Step::kDone, out);
   }
 
@@ -93,8 +98,12 @@ class OverWindow final : public Operator {
     input_.add_tables(all);
     return all;
   }
-  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
-  size_t pending_bytes() const override { return changes_.bytes() + changed_bytes_; }
+  Step flush(const Frontier& at, Output& out) override {
+    const Step step = finish_epoch(at, out);
+    if (step == Step::kDone) clear_blocks();
+    return step;
+  }
+  size_t pending_bytes() const override { return changes_.bytes() + changed_bytes_ + block_bytes(); }
 
  private:
   // A segment computes at most this many rows and kStepBytesMax, or as many rows as it loads besides. A round has the same
@@ -102,6 +111,8 @@ class OverWindow final : public Operator {
   static constexpr size_t kSegmentRows = 1024;
   // The rows of a round are decoded into single columns, whose offsets have 32 bits.
   static constexpr size_t kRoundBytesMax = size_t{2} << 30;
+  // Blocks outlive the epoch up to this size, which suffices for frames of some million rows in all.
+  static constexpr size_t kBlockBytesMax = size_t{8} << 20;
 
   struct KeySizes {
     uint32_t partition;
@@ -126,6 +137,13 @@ class OverWindow final : public Operator {
     size_t copies = 0;
   };
 
+  size_t block_bytes() const {
+    size_t bytes = 0;
+    for (const OverBlocks& blocks : blocks_) bytes += blocks.bytes();
+    return bytes;
+  }
+  void clear_blocks() { std::ranges::for_each(blocks_, &OverBlocks::clear); }
+
   RankKey changed_key(size_t index) const {
     return {changed_keys_[index], changed_sizes_[index].partition, changed_sizes_[index].order};
   }
@@ -140,6 +158,7 @@ class OverWindow final : public Operator {
   bool apply_changes(Output& out) {
     for (; changes_.peek() != nullptr; changes_.pop(), applied_weight_ = 0) {
       const RankChanges::Change& change = *changes_.peek();
+      for (OverBlocks& blocks : blocks_) blocks.keep_between(change.key.partition(), {}, change.key.bytes);
       uint64_t copies = rows_.seek(change.key);
       while (applied_weight_ != change.weight && (change.weight > 0 || copies > 0)) {
         if (output_.is_step_over()) return false;
@@ -244,7 +263,7 @@ class OverWindow final : public Operator {
     if (!work.resume.empty()) start.bytes = work.resume;
     OverSegment segment;
     segment.rows.begin = loaded_.size();
-    const size_t reaching = rows_.load_before(start, work.resume.empty(), loaded_);
+    const size_t reaching = rows_.load_before(start, work.resume.empty(), loaded_, &segment.is_cut);
     segment.targets = {loaded_.size() - reaching, loaded_.size()};
     const size_t context_rows = std::max(work.context_rows, loaded_.size() - segment.rows.begin);
     size_t target_bytes = 0;
@@ -299,6 +318,7 @@ class OverWindow final : public Operator {
       }
       for (const auto& function : functions_)
         function->begin(loaded_, columns_, segment, carried.empty() ? carried : take_sized(carried));
+      if (segment.is_cut && is_memory_denied()) return false;
       for (size_t row = segment.targets.begin; row < segment.targets.end; ++row) {
         evaluate_row(row, results);
         // One wide value may be repeated for every row.
@@ -371,6 +391,7 @@ class OverWindow final : public Operator {
   RankInput input_;
   RankRowCodec codec_;
   OverRows rows_;
+  std::deque<OverBlocks> blocks_;
   OverPruning pruning_;
   std::vector<RangeBound> bounds_;
   std::vector<std::unique_ptr<OverFunction>> functions_;

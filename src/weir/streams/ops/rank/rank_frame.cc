@@ -13,8 +13,6 @@
 namespace weir::streams {
 namespace {
 
-constexpr std::string_view kFrameGroupKey = "";
-
 bool is_negative_offset(const columnar::Value& offset) {
   if (const double* const number = std::get_if<double>(&offset.datum)) return *number < 0;
   std::string key;
@@ -81,7 +79,7 @@ FrameAggregate::FrameAggregate(const RankFunction& function)
       tables_(accumulator_->tables()),
       state_(accumulator_->size() + 1) {}
 
-GroupStates FrameAggregate::states() const { return {std::span(&kFrameGroupKey, 1), std::span(&state_begin_, 1)}; }
+GroupStates FrameAggregate::states() const { return {std::span(&key_, 1), std::span(&state_begin_, 1)}; }
 
 void FrameAggregate::add(const ColumnPtr& values, RowRange rows, int64_t weight) {
   rows_.clear();
@@ -98,7 +96,7 @@ void FrameAggregate::finish(ColumnBuilder& into, RowErrors& errors) const { accu
 
 // An exact sum has long runs of the bytes 0 and 0xFF, so each of these is followed by the length of its run.
 void FrameAggregate::save(std::string& state) const {
-  for (const Table* const table : tables_) append_sized(state, table->find(kFrameGroupKey).value_or(""));
+  for (const Table* const table : tables_) append_sized(state, table->find(key_).value_or(""));
   for (size_t at = 0; at < state_.size();) {
     const size_t begin = at;
     const char byte = state_[at++];
@@ -113,9 +111,9 @@ void FrameAggregate::restore(std::string_view state) {
   for (Table* const table : tables_) {
     const std::string_view row = state.empty() ? state : take_sized(state);
     if (row.empty()) {
-      table->erase(kFrameGroupKey);
+      table->erase(key_);
     } else {
-      table->put(kFrameGroupKey, row);
+      table->put(key_, row);
     }
   }
   if (state.empty()) std::ranges::fill(state_, '\0');

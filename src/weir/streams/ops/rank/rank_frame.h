@@ -45,6 +45,12 @@ class FrameAggregate {
  public:
   explicit FrameAggregate(const RankFunction& function);
 
+  // Switches to another aggregate, whose memory is `state`. No `key` is a prefix of another. Both must outlive its use.
+  void select(std::string_view key, std::vector<char>& state) {
+    state.resize(state_.size());
+    key_ = key;
+    state_begin_ = state.data();
+  }
   // `values` is the argument, or null for count(*).
   void add(const ColumnPtr& values, RowRange rows, int64_t weight);
   void finish(ColumnBuilder& into, RowErrors& errors) const;
@@ -60,6 +66,7 @@ class FrameAggregate {
 
   AccumulatorPtr accumulator_;
   std::vector<Table*> tables_;
+  std::string_view key_ = "";
   std::vector<char> state_;
   char* state_begin_ = state_.data();
   std::vector<uint32_t> rows_;

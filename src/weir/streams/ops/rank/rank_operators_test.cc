@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/base/memory_charge.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/rank/rank_changes.h"
 #include "weir/streams/plan_fixture_test.h"
@@ -62,7 +63,7 @@ std::vector<RankedValue> spaced_ranked_values(int64_t count) {
   return values;
 }
 
-RankEpochWork run_rank_epoch(Operator& op, const std::vector<RankedValue>& values) {
+RankEpochWork run_rank_epoch(Operator& op, const std::vector<RankedValue>& values, const Frontier& at = {}) {
   Output out;
   columnar::BatchBuilder builder(ranked_value_schema());
   for (const RankedValue& value : values) {
@@ -71,7 +72,7 @@ RankEpochWork run_rank_epoch(Operator& op, const std::vector<RankedValue>& value
     if (builder.is_full() || &value == &values.back()) op.change(0, builder.finish(), out);
   }
   RankEpochWork work{.steps = 1};
-  while (op.finish_epoch({}, out) == Step::kMoreOutput) ++work.steps;
+  while (op.finish_epoch(at, out) == Step::kMoreOutput) ++work.steps;
   for (const Batch& batch : out.batches) work.emitted_rows += batch.rows;
   for (Table* const table : op.tables())
     table->take_changes([&](std::string_view, std::optional<std::string_view>) { ++work.written_rows; });
@@ -146,6 +147,38 @@ TEST(OverWindow, work_is_proportional_to_the_affected_rows) {
   const RankEpochWork moved = run_rank_epoch(*op, {{50, -1}, {75}});
   EXPECT_EQ(moved.emitted_rows, 8);
   EXPECT_EQ(moved.steps, 1);
+}
+
+// Property: an appended row reads only the ends of a long moving frame, also while the watermark prunes the partition. Fails if
+// the function or the pruning reads the frame, whose rows are charged as memory.
+TEST(OverWindow, appended_rows_do_not_read_the_frame) {
+  struct ChargedBytes final : MemoryLimit {
+    bool allows(uint64_t bytes) override { return (total = bytes) > 0; }
+    uint64_t total = 0;
+  };
+  constexpr int64_t kRows = 20'000;
+  constexpr int64_t kSecond = 1'000'000;
+  for (const std::string_view name : {"min", "max", "count"}) {
+    for (const bool counts_rows : {true, false}) {
+      RankFunction moving = rank_function_of(RankFunction::Kind::kAggregate);
+      moving.argument = 0;
+      moving.aggregate = fixture::aggregate(name, columnar::make_column(0, moving.type, "value"));
+      moving.frame = {.begin = counts_rows ? -kRows : 0, .end = 0, .counts_rows = counts_rows};
+      if (!counts_rows) moving.frame.begin_offset = columnar::make_literal({moving.type, -kRows * kSecond});
+      const auto op = make_over_window(*step_over_ranked_values({moving}), "0", {.kind = RankClosing::Kind::kOrder}, true);
+      std::vector<RankedValue> values(kRows + 500);
+      int64_t time = 0;
+      for (RankedValue& value : values) value.value = time += kSecond;
+      run_rank_epoch(*op, values, {.watermark = time});
+      ChargedBytes charged;
+      const ChargeScope scope(charged);
+      for (int i = 0; i < 10; ++i) {
+        time += kSecond;
+        EXPECT_EQ(run_rank_epoch(*op, {{time}}, {.watermark = time}).emitted_rows, 1);
+      }
+      EXPECT_LT(charged.total, kRows * 50) << name << " " << counts_rows;
+    }
+  }
 }
 
 // Property: a step reads a bounded number of spilled bytes into memory. Fails if steps or segments are limited only in rows.
