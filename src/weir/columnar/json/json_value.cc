@@ -154,13 +154,20 @@ bool add_epoch(ColumnBuilder& into, std::string_view token, EpochUnit unit) {
     case EpochUnit::kMicroseconds: unit_us = 1; break;
   }
   if (!is_json_number(token)) return false;
-  const auto count = parse_numeric(token);
-  if (!count) return false;
-  const auto exact = multiply(*count, Numeric::of(unit_us));
-  const auto whole = exact ? round_to(*exact, 0) : exact;
-  if (!whole || whole->units() < kTimestampMin || whole->units() >= kTimestampMax) return false;
-  if (into.type().kind == TypeKind::kTime && (whole->units() < 0 || whole->units() > kDayUs)) return false;
-  into.add(static_cast<int64_t>(whole->units()));
+  int64_t integer = 0;
+  const auto [end, error] = std::from_chars(token.data(), token.data() + token.size(), integer);
+  __int128 time_us = __int128{integer} * unit_us;
+  if (error != std::errc() || end != token.data() + token.size()) {
+    const auto count = parse_numeric(token);
+    if (!count) return false;
+    const auto exact = multiply(*count, Numeric::of(unit_us));
+    const auto whole = exact ? round_to(*exact, 0) : exact;
+    if (!whole) return false;
+    time_us = whole->units();
+  }
+  if (time_us < kTimestampMin || time_us >= kTimestampMax) return false;
+  if (into.type().kind == TypeKind::kTime && (time_us < 0 || time_us > kDayUs)) return false;
+  into.add(static_cast<int64_t>(time_us));
   return true;
 }
 
