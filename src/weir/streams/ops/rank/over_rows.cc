@@ -5,6 +5,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/endian.h"
 #include "weir/base/memory_charge.h"
+#include "weir/streams/ops/position_sort.h"
 #include "weir/streams/ops/rank/rank_row.h"
 
 namespace weir::streams {
@@ -40,7 +41,7 @@ OverReach::OverReach(std::span<const RankFunction> functions) {
 }
 
 bool OverReach::reaches_back(const OverRow& row, std::string_view order, uint64_t distance) const {
-  if (distance <= rows_before || (has_range && row.key.order() <= order)) return true;
+  if (distance <= rows_before || (has_range && compare_positions(row.key.order(), order) <= 0)) return true;
   for (std::string_view bounds = row.bounds; !bounds.empty();) {
     if (take_sized(bounds) <= order) return true;
   }
@@ -48,7 +49,7 @@ bool OverReach::reaches_back(const OverRow& row, std::string_view order, uint64_
 }
 
 bool OverReach::reaches_ahead(const OverRow& row, std::string_view order, uint64_t distance) const {
-  if (distance <= rows_after || (has_range && row.key.order() >= order)) return true;
+  if (distance <= rows_after || (has_range && compare_positions(row.key.order(), order) >= 0)) return true;
   for (std::string_view bounds = row.bounds; !bounds.empty();) {
     if (take_sized(bounds) >= order) return true;
   }
@@ -84,7 +85,7 @@ bool OverRows::is_in_open_chunk(const RankKey& position) {
       return false;
     });
   }
-  return next_chunk_->empty() || position.bytes < *next_chunk_;
+  return next_chunk_->empty() || compare_positions(position.bytes, *next_chunk_) < 0;
 }
 
 void OverRows::move_before(const RankKey& position) {
@@ -147,7 +148,7 @@ void OverRows::scan_back(std::string_view partition, std::string_view before, Fu
     if (!key.starts_with(partition)) return false;
     OverRow row = first_row_of({key, value});
     chunk_rows_.assign(1, row);
-    while (advance_in_chunk(row) && row.key.bytes < before) chunk_rows_.push_back(row);
+    while (advance_in_chunk(row) && compare_positions(row.key.bytes, before) < 0) chunk_rows_.push_back(row);
     return std::all_of(chunk_rows_.rbegin(), chunk_rows_.rend(), visit);
   });
 }
