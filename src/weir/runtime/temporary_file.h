@@ -25,6 +25,8 @@ class TemporaryFile {
   virtual Result<void> read_at(uint64_t position, MutableBytes into) const = 0;
   // The space of the file system that holds the file.
   virtual Result<DiskSpace> space() const = 0;
+  // Gives the file a name on its file system, under which it outlives this object. Nothing is synced.
+  virtual Result<void> link_as(const std::string& /*path*/) const { return fail(ErrorCode::kUnsupportedFeature); }
 };
 
 // A Disk that wraps another implements this too.
@@ -38,6 +40,8 @@ class TemporaryFileFactory {
 
 // Creates a file on the file system of `dir`. For a simulated disk the file is in memory.
 Result<std::unique_ptr<TemporaryFile>> create_temporary_file(Disk& disk, const std::string& dir);
+// Opens a file that link_as() has named, for reading. That name is removed when the object is destroyed.
+Result<std::unique_ptr<TemporaryFile>> adopt_temporary_file(const std::string& path);
 // A file in memory.
 std::unique_ptr<TemporaryFile> create_memory_temporary_file();
 

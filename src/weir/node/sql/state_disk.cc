@@ -60,6 +60,7 @@ class StateDisk::LimitedTemporaryFile final : public runtime::TemporaryFile {
 
   Result<void> read_at(uint64_t position, MutableBytes into) const override { return file_->read_at(position, into); }
   Result<runtime::DiskSpace> space() const override { return file_->space(); }
+  Result<void> link_as(const std::string& path) const override { return file_->link_as(path); }
 
  private:
   const StateDisk& disk_;

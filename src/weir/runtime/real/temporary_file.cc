@@ -20,10 +20,13 @@ thread_local int cached_read_scopes = 0;
 
 class RealTemporaryFile final : public TemporaryFile {
  public:
-  RealTemporaryFile(int fd, std::string dir) : fd_(fd), dir_(std::move(dir)) {}
+  RealTemporaryFile(int fd, std::string dir, std::string path = "") : fd_(fd), dir_(std::move(dir)), path_(std::move(path)) {}
   RealTemporaryFile(const RealTemporaryFile&) = delete;
   RealTemporaryFile& operator=(const RealTemporaryFile&) = delete;
-  ~RealTemporaryFile() override { ::close(fd_); }
+  ~RealTemporaryFile() override {
+    if (!path_.empty()) ::unlink(path_.c_str());
+    ::close(fd_);
+  }
 
   Result<void> append(ByteView bytes) override {
     while (!bytes.empty()) {
@@ -53,9 +56,17 @@ class RealTemporaryFile final : public TemporaryFile {
     return DiskSpace{.total_bytes = about.f_blocks * about.f_frsize, .usable_bytes = about.f_bavail * about.f_frsize};
   }
 
+  Result<void> link_as(const std::string& path) const override {
+    const std::string self = "/proc/self/fd/" + std::to_string(fd_);
+    if (::linkat(AT_FDCWD, self.c_str(), AT_FDCWD, path.c_str(), AT_SYMLINK_FOLLOW) != 0)
+      return disk_failure("link", path, errno);
+    return {};
+  }
+
  private:
   int fd_;
   std::string dir_;
+  std::string path_;  // empty unless the file was adopted
 };
 
 }  // namespace
@@ -74,6 +85,12 @@ Result<std::unique_ptr<TemporaryFile>> create_temporary_file(Disk& disk, const s
   }
   if (fd < 0) return disk_failure("create a temporary file in", dir, errno);
   return std::make_unique<RealTemporaryFile>(fd, dir);
+}
+
+Result<std::unique_ptr<TemporaryFile>> adopt_temporary_file(const std::string& path) {
+  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return disk_failure("open", path, errno);
+  return std::make_unique<RealTemporaryFile>(fd, parent_directory(path), path);
 }
 
 }  // namespace weir::runtime
