@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/streams/state/order_builder.h"
 #include "weir/streams/state/table_rows.h"
 #include "weir/streams/view/snapshot_publisher.h"
 
@@ -13,8 +14,6 @@ using runtime::Task;
 
 namespace {
 
-// The rows of a frame that are applied between two checks of the time slice and of the memory.
-constexpr size_t kFollowedRowsPerStep = 4096;
 // A takeover does not wait for spilling, unless it has to read more than this.
 constexpr int64_t kTakeoverBytesWithoutSpill = 32 << 20;
 
@@ -54,8 +53,9 @@ Task<Result<void>> JobFollower::load() {
   WEIR_CO_CHECK(replay_.check());
   for (size_t table = 0; table < tables_.size() && !stop.stop_requested(); ++table) {
     if (result_owners_[table] != nullptr) replay_.defer(table);
-    if (tables_[table] != nullptr) tables_[table]->rows().keep_order();
-    if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
+    if (tables_[table] == nullptr) continue;
+    co_await build_order(&tables_[table]->rows(), &time_slice_);
+    tables_[table]->rows().keep_order();
   }
   WEIR_CO_CHECK(co_await spill(stop));
   if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
@@ -133,7 +133,7 @@ Task<Result<void>> JobFollower::apply_rows(ByteView body, runtime::StopToken sto
   WEIR_CO_TRY(bool has_more, replay_.apply_some(cursor, 0));
   if (is_loaded_ && has_new_catalog && !replay_.has_pending_catalog()) WEIR_CO_CHECK(check_new_catalog(stored_tables));
   while (has_more) {
-    WEIR_CO_TRY(has_more, replay_.apply_some(cursor, kFollowedRowsPerStep));
+    WEIR_CO_TRY(has_more, replay_.apply_some(cursor, kReplayedRowsPerStep));
     if (is_part_frame(body))
       WEIR_CO_CHECK(co_await apply_hidden_results());
     else if (has_more)

@@ -114,7 +114,8 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   Replay replay(wanted, tables);
   const auto apply = [&](ByteView rest) {
     while (const std::optional<ByteView> body = frame_body(rest)) {
-      ASSERT_TRUE(replay.apply(*body));
+      FrameCursor frame(*body);
+      ASSERT_TRUE(replay.apply_some(frame, SIZE_MAX));
       rest = rest.subspan(kFrameHeaderBytes + body->size());
     }
     EXPECT_TRUE(rest.empty());

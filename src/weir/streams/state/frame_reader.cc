@@ -44,9 +44,11 @@ Task<Result<ByteView>> FrameReader::peek(uint64_t count) {
       previous.reset();
       buffered_at_ = position_;
       buffered_ = kept.size();
-      const MutableBytes rest = MutableBytes(buffer_.get(), wanted).subspan(buffered_);
-      WEIR_CO_TRY(const size_t read, co_await file_.read_at(position_ + buffered_, rest));
-      buffered_ += read;
+      // A read from the page cache occupies the thread, so a large frame takes several.
+      for (size_t read = kReadBytes; read == kReadBytes && buffered_ < wanted; buffered_ += read) {
+        const MutableBytes into(buffer_.get() + buffered_, std::min(wanted - buffered_, kReadBytes));
+        WEIR_CO_TRY(read, co_await file_.read_at(position_ + buffered_, into));
+      }
     }
   }
   const ByteView available = ByteView(buffer_.get(), buffered_).subspan(position_ - buffered_at_);

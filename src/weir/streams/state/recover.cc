@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/state/frame_reader.h"
+#include "weir/streams/state/order_builder.h"
 #include "weir/streams/state/replay.h"
 #include "weir/streams/state/table_rows.h"
 
@@ -65,11 +66,7 @@ class Recovery {
     WEIR_CO_CHECK(co_await read_files());
     Result<void> fits = replay_.check();
     if (!fits) co_return fail(fits.error().within(dir_));
-    for (const Table* const table : tables_) {
-      if (!table->rows().is_sorted()) continue;
-      table->rows().order();
-      if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
-    }
+    for (const Table* const table : tables_) co_await build_order(&table->rows(), &time_slice_);
     WEIR_CO_CHECK(co_await spill());
     for (const uint64_t number : leftovers) {
       if (mode_ != OpenMode::kRead) WEIR_CO_CHECK(co_await env_.disk.remove(path_of(number)));
@@ -119,9 +116,12 @@ class Recovery {
       if (!before) before = parse_catalog_epoch(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");
       replay_.count_frame(*body);
-      WEIR_CO_CHECK(replay_.apply(*body));
-      WEIR_CO_CHECK(co_await spill());
-      if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
+      FrameCursor cursor(*body);
+      for (bool has_more = true; has_more;) {
+        WEIR_CO_TRY(has_more, replay_.apply_some(cursor, kReplayedRowsPerStep));
+        WEIR_CO_CHECK(co_await spill());
+        if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
+      }
     }
     if (is_first && before.value_or(0) > 0 && replay_.images() < kRanges) {
       co_return fail(ErrorCode::kMalformedFile, "earlier files of the epoch log are missing");

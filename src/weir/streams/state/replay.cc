@@ -26,12 +26,6 @@ LogProgress Replay::progress() const {
   return {catalog_, std::move(head), images_, bytes_, pending_catalog_};
 }
 
-Result<void> Replay::apply(ByteView body) {
-  FrameCursor frame(body);
-  WEIR_CHECK(apply_some(frame, SIZE_MAX));
-  return {};
-}
-
 Result<bool> Replay::apply_some(FrameCursor& frame, size_t rows_max) {
   Result<bool> read;
   WEIR_CHECK(catch_spill_failure([&] {

@@ -16,6 +16,9 @@
 
 namespace weir::streams {
 
+// The rows of a frame that are applied between two checks of the time slice and of the memory.
+inline constexpr size_t kReplayedRowsPerStep = 4096;
+
 class Replay final : public FrameVisitor {
  public:
   // Changes of one table, which point into their frame. They are restored in groups, which allows prefetching.
@@ -33,7 +36,6 @@ class Replay final : public FrameVisitor {
   LogProgress progress() const;
   // Called once for each frame.
   void count_frame(ByteView body) { bytes_.current += body.size(); }
-  Result<void> apply(ByteView body);
   // Applies a part of a frame; see FrameCursor::read().
   Result<bool> apply_some(FrameCursor& frame, size_t rows_max);
   // Called at the start of each cycle.

@@ -9,6 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/runtime/temporary_file.h"
+#include "weir/streams/state/order_builder.h"
 #include "weir/streams/state/spill_file.h"
 #include "weir/streams/state/spilled_rows.h"
 #include "weir/streams/state/table_rows.h"
@@ -63,6 +64,10 @@ class Spiller::TableSpill {
   }
 
   void begin() {
+    if (order_builder_.step()) {
+      work_bytes_ += kSpillStepBytes;
+      return;
+    }
     if (rows_.index().size() == 0 || table_.size() == 0) {
       rows_.evict();
       stage_ = Stage::kDone;
@@ -188,6 +193,7 @@ class Spiller::TableSpill {
   std::shared_ptr<SpillSpace> space_;
   Stage stage_ = Stage::kBegin;
   size_t work_bytes_ = 0;  // in this step
+  OrderBuilder order_builder_{rows_};
 
   std::unique_ptr<Run> by_hash_;
   size_t next_range_ = 0;

@@ -44,7 +44,16 @@ class TableRows {
   // Makes a table without changes behave as if recovery had filled it. Its owner must still exist.
   void mark_restored();
   // Called when these rows take the place of `replaced` in the table of another owner.
-  void take_owner_of(const TableRows& replaced) { running_weight_ = replaced.running_weight_; }
+  void take_owner_of(const TableRows& replaced) {
+    weight_ = replaced.weight_;
+    running_weight_ = replaced.running_weight_;
+  }
+  // All that spill_cache.h must store after mark_restored(), apart from the runs.
+  void visit_fields(auto& visit) {
+    visit(size_);
+    visit(data_bytes_);
+    visit(restored_weight_);
+  }
   // Saves the next access a read from disk. The table must have exactly this row.
   void assume_stored(std::string_view key, std::string_view row);
   // Like Table::put(), for a key that Table::scan() or scan_back() has returned. Needs no lookup if the row is changed already.
@@ -55,6 +64,9 @@ class TableRows {
   void keep_order();
   // The entries that are not erased. Builds the index if restore() has dropped it.
   const KeyOrder& order();
+  // For OrderBuilder, which does that in steps.
+  bool lacks_order() const { return is_sorted_ && order_ == nullptr; }
+  void set_order(std::unique_ptr<KeyOrder> order) { order_ = std::move(order); }
 
   const HashIndex& index() const { return index_; }
   // Creates the spilled part if there is none.

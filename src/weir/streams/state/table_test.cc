@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "weir/base/prng.h"
+#include "weir/streams/state/order_builder.h"
 #include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
@@ -192,6 +193,25 @@ TEST(Table, row_references_stay_valid_while_other_rows_change) {
   for (int i = 0; i < 10'000; ++i) table.erase(std::to_string(i));
   place.row[0] = 'x';
   EXPECT_EQ(table.find("mine"), std::string_view("x\0\0\0", 4));
+}
+
+// Property: the order of a recovered table is built in steps of a bounded number of rows, and has each row once. Fails if one
+// step sorts the whole table, or if the merge of the chunks loses a row.
+TEST(Table, a_recovered_order_is_built_in_steps) {
+  constexpr size_t kRows = 100'000;
+  Table table("t", Table::Order::kSorted);
+  for (size_t i = 0; i < kRows; ++i) table.rows().restore(std::to_string(i), "");
+  size_t steps = 0;
+  for (OrderBuilder builder(table.rows()); builder.step();) ++steps;
+  EXPECT_GE(steps, 6U);
+  EXPECT_FALSE(table.rows().lacks_order());
+  size_t rows = 0;
+  std::string_view previous;
+  table.scan("", [&](std::string_view key, std::string_view) {
+    ++rows;
+    return std::exchange(previous, key) < key;
+  });
+  EXPECT_EQ(rows, kRows);
 }
 
 // Property: keys are spread evenly over the ranges. Fails if the top bits of the hash are weak, which would make the sizes of
