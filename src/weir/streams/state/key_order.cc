@@ -183,17 +183,7 @@ void KeyOrder::free_separator(Entry* separator) {
   Entry::free(separator);
 }
 
-KeyOrder::KeyOrder(std::vector<Entry*> entries) : first_(make_node<Leaf>()), last_(first_), root_(first_) {
-  sort_by_key(entries);
-  for (size_t i = 0; i < entries.size(); ++i) {
-    if (i + kEntriesAhead < entries.size()) prefetch_key(entries[i + kEntriesAhead]);
-    if (last_->is_full()) {
-      insert(entries[i]);
-    } else {
-      last_->insert(last_->size(), entries[i]);
-    }
-  }
-}
+KeyOrder::KeyOrder() : first_(make_node<Leaf>()), last_(first_), root_(first_) {}
 
 KeyOrder::~KeyOrder() { free_subtree(root_, height_); }
 

@@ -39,8 +39,7 @@ class KeyOrder {
     size_t index_ = 0;
   };
 
-  // `entries` may be in any order.
-  explicit KeyOrder(std::vector<Entry*> entries = {});
+  KeyOrder();
   KeyOrder(const KeyOrder&) = delete;
   KeyOrder& operator=(const KeyOrder&) = delete;
   ~KeyOrder();

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -56,7 +57,10 @@ TEST(KeyOrder, agrees_with_a_map_on_similar_keys) {
       const std::string key = similar_order_key(random);
       if (!model.contains(key)) entries.push_back(model.emplace(key, Entry::make(key, 0)).first->second.get());
     }
-    KeyOrder order(std::move(entries));
+    KeyOrder order;
+    sort_by_key(entries);
+    ASSERT_TRUE(std::ranges::is_sorted(entries, {}, &Entry::key));
+    for (Entry* const entry : entries) order.insert(entry);
     expect_same_order(order, model);
     constexpr size_t kGrowingSteps = 3000;
     for (size_t step = 0; step < kGrowingSteps || !model.empty(); ++step) {
@@ -90,10 +94,14 @@ TEST(KeyOrder, sorts_by_bytes_that_few_keys_differ_in) {
   const auto add = [&](const std::string& key) {
     entries.push_back(model.emplace(key, Entry::make(key, 0)).first->second.get());
   };
+  const auto expect_sorted = [&] {
+    sort_by_key(entries);
+    EXPECT_TRUE(std::ranges::is_sorted(entries, {}, &Entry::key));
+  };
   for (size_t i = 0; i < 2000; ++i) add((i == 1 ? "b" : "a") + std::to_string(10'000 + i * 7 % 2000));
-  expect_same_order(KeyOrder(entries), model);
+  expect_sorted();
   for (size_t zeros = 40; zeros > 0; --zeros) add("a10000" + std::string(zeros, '\0'));
-  expect_same_order(KeyOrder(entries), model);
+  expect_sorted();
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/state/key_hash.h"
+#include "weir/streams/state/order_builder.h"
 #include "weir/streams/state/row_weights.h"
 #include "weir/streams/state/spilled_rows.h"
 #include "weir/streams/state/table_rows.h"
@@ -65,12 +66,8 @@ void TableRows::free_entries(HashIndex& index) {
 const KeyOrder& TableRows::order() {
   if (order_) return *order_;
   WEIR_ASSERT(is_sorted_, name_);
-  std::vector<Entry*> entries;
-  entries.reserve(index_.size());
-  index_.for_all([&](Entry* entry) {
-    if (!entry->is_erased) entries.push_back(entry);
-  });
-  order_ = std::make_unique<KeyOrder>(std::move(entries));
+  for (OrderBuilder builder(*this); builder.step();) {
+  }
   return *order_;
 }
 
