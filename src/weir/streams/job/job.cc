@@ -106,6 +106,12 @@ Task<Result<void>> Job::State::open(ReusedState reused) {
 
 Task<Result<void>> Job::State::open_directory(std::optional<LogProgress> known) {
   Recovered recovered;
+  if (!known) {
+    Result<LogProgress> cached = co_await load_spill_cache(&env, cached_job());
+    if (cached) known = std::move(*cached);
+    if (!cached && cached.error().code() != ErrorCode::kNotFound)
+      env.log.info("{}: reading the log instead of the cache of spilled state: {}", options.dir, cached.error().describe());
+  }
   if (known) {
     WEIR_CO_TRY(recovered, recovered_from(*known, log_catalog()));
     WEIR_CO_TRY(recovered, co_await directory_log.reopen(log_catalog(), tables, recovered));
@@ -377,6 +383,7 @@ Task<Result<void>> Job::store_initial_state() {
 }
 
 Task<Result<void>> Job::compact_log(client::Patience patience) {
+  state_->next_compaction_at = {};
   while (state_->update_compaction()) {
     ++state_->frontier.epoch;
     state_->log.prepare(state_->epoch_header());

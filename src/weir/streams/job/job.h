@@ -100,15 +100,20 @@ class Job {
   // are stored now, or as soon as the brokers respond. If `reused` has all rows that the job needs, they are not read from the
   // log.
   Task<Result<void>> open(ReusedState reused = {});
+  // Whether the tables of a job that has stopped equal its last stored epoch.
+  bool equals_log() const;
   // The tables of a job that has stopped and, with a state topic, was released. Null unless they equal its last stored epoch.
   std::shared_ptr<const RetainedState> retain_state();
+  // Lets the next open() of the directory skip the log, if the job has stopped and has spilled. Gives up at `deadline`.
+  Task<void> save_spill_cache(MonoTime deadline);
   // Instead of open(): reads the tables from the log, which may have further dataflows. A directory is neither locked nor
   // changed, and a topic is taken over as `member`.
   Task<Result<std::shared_ptr<const RetainedState>>> read_state(std::string member, client::Patience patience);
   // Instead of open(): initializes the empty log from the state of another job. Returns JobOptions::state_topic with its start
   // offset. Errors: kInvalidArgument if that state does not fit or cannot be converted; also those of write_state_to().
   Task<Result<chain::LogTopic>> write_first_state(const StateTransfer* transfer, client::Patience patience);
-  // Rewrites a log that is much larger than the tables. For a job that owns its log and will not run; run() does so by itself.
+  // Rewrites a log that is much larger than the tables. For a job that owns its log and will not run again; run() does so by
+  // itself. Call it before run(), or if equals_log().
   Task<Result<void>> compact_log(client::Patience patience);
   // Stores the current content of the dataflows' tables durably as the first epoch. Call it instead of run(), after open() of an
   // empty directory.

@@ -18,6 +18,7 @@
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/topic_readers.h"
 #include "weir/streams/state/epoch_log.h"
+#include "weir/streams/state/spill_cache.h"
 
 namespace weir::streams {
 
@@ -39,6 +40,8 @@ struct Job::State final : PartStore {
   // Adopted tables keep the versions that readers have built, which their new views must maintain.
   void resume_snapshots();
   bool equals_log() const;
+  LogProgress stored_progress() const;
+  CachedJob cached_job() const;
   std::shared_ptr<const RetainedState> retain(LogProgress progress);
   // Returns the tables to store for one dataflow of a new job.
   Task<Result<std::vector<Table*>>> transfer_tables(const StateTransfer* transfer, size_t dataflow, runtime::StopToken stop);

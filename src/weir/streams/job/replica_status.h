@@ -19,6 +19,7 @@ struct ReplicaStatus {
   int64_t lag = -1;                           // of a follower, in records of the topic; -1 if unknown
   std::optional<MonoTime> at_end_since = {};  // when a follower last had no lag
   std::optional<Error> transient_error = {};  // why the topic cannot be reached
+  MonoTime trimmed_at = {};                   // the log must stay open until then, to delete what it has compacted
 };
 
 }  // namespace weir::streams

@@ -10,6 +10,9 @@
 namespace weir::streams {
 namespace {
 
+// The rows in memory must be written for a cache, which is worth it if the spilled bytes exceed this share of them.
+constexpr uint64_t kCachedSpillShare = 8;
+
 // The tables of `filled` that are not null, each after the number of its dataflow.
 std::vector<std::pair<size_t, Table*>> with_dataflow_numbers(const std::vector<Table*>& filled, const JobDataflows& dataflows) {
   std::vector<std::pair<size_t, Table*>> numbered;
@@ -42,9 +45,18 @@ bool RetainedState::lacks(const std::string& dataflow, const std::string& table)
   return find(dataflow, table) == nullptr && std::ranges::any_of(progress.catalog.dataflows, has_table);
 }
 
+std::shared_ptr<const RetainedState> RetainedState::renamed(const LogRenames& renames) const {
+  const auto next = std::make_shared<RetainedState>();
+  next->progress = progress;
+  rename_in_catalog(next->progress.catalog, renames);
+  for (const auto& [names, kept] : tables) next->tables[{streams::renamed(names.first, renames), names.second}] = kept;
+  return next;
+}
+
+bool Job::equals_log() const { return state_->equals_log(); }
+
 bool Job::State::equals_log() const {
   if (!is_open || is_released || failure || sync_failure || dataflows.is_abandoned() || has_changes()) return false;
-  if (topic_log != nullptr && !topic_log->bookmark()) return false;
   if (follower != nullptr && !is_promoted) return frontier.epoch > 0 && follower->is_between_epochs();
   return log.written_epoch() > 0 && log.durable_epoch() == log.written_epoch() && !log.has_prepared();
 }
@@ -57,7 +69,7 @@ std::shared_ptr<const RetainedState> Job::State::retain(LogProgress progress) {
   for (const auto& [dataflow, table] : with_dataflow_numbers(filled_tables(), dataflows)) {
     table->rows().mark_restored();
     RetainedState::RetainedTable& kept = retained->tables[{dataflows[dataflow].name(), table->name()}];
-    kept.table = std::make_unique<Table>(table->name(), Table::Order::kHashed);
+    kept.table = std::make_shared<Table>(table->name(), Table::Order::kHashed);
     kept.table->share_rows(*table);
     kept.owner = dataflows[dataflow].kind();
     if (const Spiller* const spiller = dataflows.spiller(dataflow)) kept.space = spiller->space();
@@ -67,11 +79,31 @@ std::shared_ptr<const RetainedState> Job::State::retain(LogProgress progress) {
 
 std::shared_ptr<const RetainedState> Job::retain_state() {
   State& job = *state_;
-  if (!job.equals_log()) return nullptr;
-  if (job.follower != nullptr && !job.is_promoted) return job.retain(job.follower->progress());
-  EpochHeader head = job.epoch_header();
-  head.epoch = job.log.written_epoch();  // later epochs have changed no table
-  return job.retain(job.log.encoder().progress(std::move(head)));
+  if (!job.equals_log() || (job.topic_log != nullptr && !job.topic_log->bookmark())) return nullptr;
+  return job.retain(job.stored_progress());
+}
+
+LogProgress Job::State::stored_progress() const {
+  if (follower != nullptr && !is_promoted) return follower->progress();
+  EpochHeader head = epoch_header();
+  head.epoch = log.written_epoch();  // later epochs have changed no table
+  return log.encoder().progress(std::move(head));
+}
+
+CachedJob Job::State::cached_job() const {
+  CachedJob cached{options.dir, log_catalog(), {}, MemoryLimits{options.memory_max, options.budget}.effective()};
+  for (const auto& [dataflow, table] : with_dataflow_numbers(tables, dataflows))
+    cached.tables.emplace_back(table, dataflows.spiller(dataflow));
+  return cached;
+}
+
+Task<void> Job::save_spill_cache(MonoTime deadline) {
+  State& job = *state_;
+  if (job.topic_log != nullptr || !job.equals_log()) co_return;
+  if (job.dataflows.spilled_bytes() <= job.dataflows.bytes() / kCachedSpillShare) co_return;
+  const Result<void> saved = co_await streams::save_spill_cache(&job.env, job.cached_job(), job.stored_progress(), deadline);
+  if (!saved)
+    job.env.log.info("{}: cannot keep the spilled state for the next start: {}", job.options.dir, saved.error().describe());
 }
 
 Task<Result<std::shared_ptr<const RetainedState>>> Job::read_state(std::string member, client::Patience patience) {

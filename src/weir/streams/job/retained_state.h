@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "weir/streams/job/dataflow.h"
+#include "weir/streams/state/copy_log.h"
 #include "weir/streams/state/spill.h"
 #include "weir/streams/state/topic_epoch_store.h"
 
@@ -21,7 +22,7 @@ namespace weir::streams {
 class RetainedState {
  public:
   struct RetainedTable {
-    std::unique_ptr<Table> table;
+    std::shared_ptr<Table> table;
     DataflowKind owner = DataflowKind::kOther;
     std::shared_ptr<SpillSpace> space;  // null if its dataflow does not spill
   };
@@ -30,6 +31,8 @@ class RetainedState {
   const RetainedTable* find(const std::string& dataflow, const std::string& table) const;
   // Whether the log has this table, but the job had not loaded it.
   bool lacks(const std::string& dataflow, const std::string& table) const;
+  // The same tables, for a copy of the log with these renames.
+  std::shared_ptr<const RetainedState> renamed(const LogRenames& renames) const;
 
   LogProgress progress;
   chain::LogTopic topic;  // JobOptions::state_topic

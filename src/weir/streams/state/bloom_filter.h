@@ -31,6 +31,7 @@ class BloomFilter {
   }
   void prefetch(uint64_t hash) const { __builtin_prefetch(&lines_[line_of(hash)]); }
   size_t bytes() const { return lines_.size() * sizeof(Line); }
+  void visit_fields(auto& visit) { visit(lines_); }
 
  private:
   static constexpr size_t kBitsPerKey = 10;

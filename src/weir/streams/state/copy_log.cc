@@ -22,13 +22,7 @@ class CatalogRenamer final : public FrameVisitor {
 
  private:
   Result<void> catalog(LogCatalog catalog) override {
-    for (LogCatalog::Source& source : catalog.sources) source.name = renamed(source.name, renames_);
-    for (LogCatalog::DataflowState& dataflow : catalog.dataflows) {
-      dataflow.name = renamed(dataflow.name, renames_);
-      const auto plan = renames_.plans.find(dataflow.name);
-      const size_t at = plan == renames_.plans.end() ? std::string::npos : dataflow.plan_text.find(plan->second.first);
-      if (at != std::string::npos) dataflow.plan_text.replace(at, plan->second.first.size(), plan->second.second);
-    }
+    rename_in_catalog(catalog, renames_);
     frame_ = encode(catalog);
     return {};
   }
@@ -99,6 +93,16 @@ std::string renamed(std::string name, const LogRenames& renames) {
     if (name == from) name = to;
   }
   return name;
+}
+
+void rename_in_catalog(LogCatalog& catalog, const LogRenames& renames) {
+  for (LogCatalog::Source& source : catalog.sources) source.name = renamed(source.name, renames);
+  for (LogCatalog::DataflowState& dataflow : catalog.dataflows) {
+    dataflow.name = renamed(dataflow.name, renames);
+    const auto plan = renames.plans.find(dataflow.name);
+    const size_t at = plan == renames.plans.end() ? std::string::npos : dataflow.plan_text.find(plan->second.first);
+    if (at != std::string::npos) dataflow.plan_text.replace(at, plan->second.first.size(), plan->second.second);
+  }
 }
 
 Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames) {

@@ -11,6 +11,8 @@
 
 namespace weir::streams {
 
+struct LogCatalog;
+
 struct LogRenames {
   using Replacement = std::pair<std::string, std::string>;  // the old and the new text
   std::vector<Replacement> names;                           // of sources and dataflows, applied in order
@@ -19,6 +21,7 @@ struct LogRenames {
 
 // Returns `name` after all of `renames.names`.
 std::string renamed(std::string name, const LogRenames& renames);
+void rename_in_catalog(LogCatalog& catalog, const LogRenames& renames);
 // Returns a whole catalog frame with the new names. Errors: those of read_frame().
 Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames);
 

@@ -37,11 +37,12 @@ Task<Result<Recovered>> EpochLog::reopen(LogCatalog catalog, std::vector<Table*>
   co_return co_await resume(std::move(catalog), std::move(tables), std::move(recovered));
 }
 
-Task<Result<void>> EpochLog::initialize(CheckpointEncoder checkpoint) {
+Task<Result<void>> EpochLog::initialize(CheckpointEncoder checkpoint, MonoTime deadline) {
   const std::string path = dir_ + "/" + epoch_file_name(1);
   const std::string unfinished = path + std::string(kUnfinishedCopySuffix);
   WEIR_CO_TRY(const std::unique_ptr<runtime::File> file, co_await env_.disk.open(unfinished, OpenMode::kCreateNew));
   for (uint64_t position = 0; !checkpoint.is_done();) {
+    if (env_.executor.now() >= deadline) co_return fail(ErrorCode::kDeadlineExceeded);
     WEIR_CO_TRY(const EncodedEpoch encoded, checkpoint.next());
     const std::vector<ByteView> parts = file_parts_of(encoded);
     WEIR_CO_CHECK(co_await file->write_at(position, parts));

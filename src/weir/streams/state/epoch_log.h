@@ -26,8 +26,8 @@ class EpochLog final : public EpochStore {
   runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables, RecoverySpill spill = {});
   // Like open(), for tables that already have the rows of the last stored epoch, which `known` describes.
   runtime::Task<Result<Recovered>> reopen(LogCatalog catalog, std::vector<Table*> tables, Recovered known);
-  // Instead of opening the empty directory: writes a complete log, durably.
-  runtime::Task<Result<void>> initialize(CheckpointEncoder checkpoint);
+  // Instead of opening the empty directory: writes a complete log, durably. Errors: also kDeadlineExceeded.
+  runtime::Task<Result<void>> initialize(CheckpointEncoder checkpoint, MonoTime deadline = kFarFuture);
 
   runtime::Task<Result<void>> write() override;
   runtime::Task<Result<void>> sync(Deadline deadline = {}, runtime::StopToken stop = {}) override;

@@ -1,7 +1,8 @@
 // A run: an immutable, sorted file of spilled rows and tombstones, with its sparse index and its filter in memory. Private to
 // streams/state.
 //
-// Format: blocks of at least kBlockBytes. It is not stored across restarts, so it may change freely. Integers are big-endian.
+// Format: blocks of at least kBlockBytes. Only the release that wrote it reads it, so it may change freely. Integers are
+// big-endian.
 //   block = row+ offset:uint16+ count:uint16 crc:uint32
 //   row   = key_size:varint (row_size+1:varint | 00) key row        ; 00: a tombstone
 //
@@ -88,6 +89,16 @@ class Run {
   SpillFile& file() { return file_; }
   uint64_t file_bytes() const { return file_.size(); }
   size_t memory_bytes() const;
+  // All that spill_cache.h must store of a finished run, apart from its file.
+  void visit_fields(auto& visit) {
+    file_.visit_fields(visit);
+    filter_.visit_fields(visit);
+    visit(index_);
+    visit(first_key_);
+    visit(separators_);
+    visit(rows_);
+    visit(tombstones_);
+  }
 
  private:
   static constexpr size_t kCachedBlocks = 2;

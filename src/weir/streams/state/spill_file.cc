@@ -22,6 +22,14 @@ Result<void> SpillFile::append(ByteView bytes) {
   return {};
 }
 
+Result<void> SpillFile::link_as(const std::string& path) const { return file_->link_as(path); }
+
+Result<void> SpillFile::adopt(const std::string& path) {
+  space_->used_bytes += size_;
+  WEIR_TRY(file_, runtime::adopt_temporary_file(path));
+  return {};
+}
+
 void SpillFile::read_at(uint64_t position, MutableBytes into) const {
   const Result<void> read = file_->read_at(position, into);
   if (!read) throw SpillFailure(read.error().message());

@@ -54,6 +54,11 @@ class SpillFile {
   void mark_obsolete();
   bool is_obsolete() const { return is_obsolete_; }
 
+  // For spill_cache.h. A file that is read back gets its fields, and then adopts its content.
+  Result<void> link_as(const std::string& path) const;
+  Result<void> adopt(const std::string& path);
+  void visit_fields(auto& visit) { visit(size_); }
+
  private:
   std::shared_ptr<SpillSpace> space_;
   std::unique_ptr<runtime::TemporaryFile> file_;  // null until the first append

@@ -7,6 +7,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/reader.h"
 #include "weir/base/writer.h"
+#include "weir/chain/log_options.h"
 
 namespace weir::streams {
 
@@ -18,6 +19,7 @@ constexpr uint8_t kOwnershipFrameVersion = 1;
 // A change of the leader is not worth reporting, and neither is a large record.
 constexpr Duration kStallErrorAfter = 1s;
 constexpr Duration kStallWithoutErrorAfter = 10s;
+constexpr Duration kTrimAfterCompaction = chain::LogOptions().trim_delay + 5s;
 
 }  // namespace
 
@@ -151,6 +153,7 @@ Task<Result<void>> TopicEpochStore::write() {
   WEIR_ASSERT(prepared_ && is_owner_, topic_name_);
   if (!prepared_->outcome) co_return prepared_->outcome;
   WEIR_CO_CHECK(co_await sync());
+  if (encoder_.is_compacting()) trimmed_at_ = executor_.now() + kTrimAfterCompaction;
   appended_ = std::exchange(prepared_, std::nullopt);
   written_epoch_ = appended_->epoch;
   start_appending();
@@ -266,7 +269,8 @@ ReplicaStatus TopicEpochStore::status() const {
           .is_lost = is_lost_,
           .lag = log_.lag(),
           .at_end_since = log_.at_end_since(),
-          .transient_error = log_.transient_error()};
+          .transient_error = log_.transient_error(),
+          .trimmed_at = trimmed_at_};
 }
 
 }  // namespace weir::streams

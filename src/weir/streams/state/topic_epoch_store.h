@@ -107,6 +107,7 @@ class TopicEpochStore final : public EpochStore {
   bool has_new_ownership_frame_ = false;   // failed_takeovers_ differs from the log
   std::optional<Duration> awaited_lease_;  // confirm_ownership() is waiting
   std::optional<MonoTime> append_began_at_;
+  MonoTime trimmed_at_;
   bool has_append_loop_ = false;
   bool is_running_ = false;
   runtime::StopSource cancel_;
