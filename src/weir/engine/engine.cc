@@ -122,12 +122,19 @@ Task<Result<void>> Engine::open() {
   if (const std::optional<ClusterMembership>& membership = state_->context.options.membership)
     state_->context.connectors.set_recoveries(parse_recoveries(membership->recovery_entries));
   state_->mirrors.check();
-  return state_->directory_import.open();
+  WEIR_CO_CHECK(co_await state_->store.ddl_lock().acquire(state_->context.env.executor));
+  const Result<void> opened = co_await state_->directory_import.open();
+  if (!state_->local.has_deferred_jobs()) state_->store.ddl_lock().release();  // otherwise run() does
+  co_return opened;
 }
 
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
+  if (state.local.has_deferred_jobs()) {
+    co_await state.local.load_deferred_jobs();
+    state.store.ddl_lock().release();
+  }
   state.system_views.start(*this, &state.firings);
   state.failover.limit_statements_after(stop);
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
@@ -142,7 +149,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   co_await state.mirrors.close();
   co_await state.queries.close();
   co_await state.failover.close();
-  co_await state.local.stop();
+  co_await state.local.stop(/*saves_spill_caches=*/true);
   co_await state.jobs.close();
   co_await state.system_views.close();
   co_return Result<void>();
@@ -292,6 +299,7 @@ std::vector<ObjectStatus> Engine::objects() const {
 Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   State& state = *state_;
   co_await state.deployment->refresh();
+  co_await state.deployment->wait_for_start();
   const auto turn = co_await state.context.query_pool.wait_for_listing_turn(caller.principal.text());
   if (!state.privileges.is_restricted(caller)) co_return objects();
   const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);

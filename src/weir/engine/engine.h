@@ -52,7 +52,8 @@ class Engine {
   Engine(runtime::Environment& env, client::Cluster& cluster, EngineOptions options);
   ~Engine();
 
-  // Locks the directory and restores its objects. Errors: kLocked, kDiskError, kMalformedFile.
+  // Locks the directory and restores its objects. run() loads the large jobs; reads of their objects, and DDL, wait for that.
+  // Errors: kLocked, kDiskError, kMalformedFile.
   Task<Result<void>> open();
   Task<Result<void>> run(runtime::StopToken stop);
 

@@ -19,8 +19,6 @@ constexpr size_t kGroupFileBytesMax = 4096;
 }  // namespace
 
 Task<Result<void>> DirectoryImport::open() {
-  WEIR_CO_CHECK(co_await store_.ddl_lock().acquire(context_.env.executor));
-  const runtime::HeldPermit held(store_.ddl_lock());
   WEIR_CO_TRY(const bool exists, co_await store_.open());
   const std::string shared = store_.take_catalog_copy();
   const std::string path = context_.options.dir + "/objects";
@@ -40,7 +38,7 @@ Task<Result<void>> DirectoryImport::open() {
     co_await switch_to_shared();
     co_return Result<void>();
   }
-  if (!is_due()) co_return exists ? co_await start_local() : Result<void>();
+  if (!is_due()) co_return exists ? co_await start_local(/*defers_large_jobs=*/true) : Result<void>();
   // An import takes a missing directory for a lost disk, but weir tier restore creates none.
   for (const ObjectEntry& entry : store_.objects().file.objects) {
     if (entry.has_lost_state && !has_marker_)
@@ -171,9 +169,9 @@ Task<Result<void>> DirectoryImport::write_marker() {
   return store_.write_catalog_copy(import_marker(store_.objects().file));
 }
 
-Task<Result<void>> DirectoryImport::start_local() {
+Task<Result<void>> DirectoryImport::start_local(bool defers_large_jobs) {
   WEIR_ASSERT(current_ == &local_ && !has_marker_);
-  return local_.start();
+  return local_.start(defers_large_jobs);
 }
 
 Task<void> DirectoryImport::switch_to_shared() {

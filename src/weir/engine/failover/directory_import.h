@@ -3,7 +3,7 @@
 //   jobs run from the directory --marker, stop--> stopped --merged--> shared (Failover is active)
 //                ^----------------- not merged -----+
 //
-// Owner: Engine, on its shard. open() takes the DDL lock; the other functions are called under it.
+// Owner: Engine, on its shard. Its functions are called under the DDL lock.
 //
 // Invariants:
 // - The jobs of the directory start only when it is certain that the catalog does not have their objects.
@@ -43,7 +43,7 @@ class DirectoryImport final : public DeploymentSelector {
   // Sets `*is_absent` if the catalog certainly does not have the objects after an error.
   Task<Result<void>> merge(bool* is_absent, runtime::StopToken stop);
   Task<Result<void>> write_marker();
-  Task<Result<void>> start_local();
+  Task<Result<void>> start_local(bool defers_large_jobs = false);
   Task<void> switch_to_shared();
   // Removes the marker, and starts the jobs if they are stopped.
   Task<Result<void>> resume();

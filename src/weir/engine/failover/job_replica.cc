@@ -125,6 +125,12 @@ Task<Result<void>> JobReplica::step() {
   if (phase_ == Phase::kRunning) co_return co_await maintain();
   if (target_.objects_revision < required_revision_ || services_.context.hold() != SqlHold::kNone)
     co_return co_await wait_for_change(Deadline::at(now() + kReplicaRetryDelay));
+  // start() frees the tables of a paused job. The target may change meanwhile, so this is a step of its own.
+  if (!target_.spec->paused.empty() && !std::exchange(is_compacted_, true)) {
+    const Result<void> compacted = co_await job_->job().compact_log({Deadline::never(), aborted_.token()});
+    needs_reopen_ = needs_reopen_ || !compacted;
+    co_return compacted;
+  }
   start();
   co_return Result<void>();
 }
@@ -253,20 +259,23 @@ Task<Result<void>> JobReplica::maintain() {
                     });
     if (needs_reopen_) co_return Result<void>();
   }
+  Deadline release_at = Deadline::never();
   if (target_.spec->paused.empty()) {
     job_->update_options(*target_.spec);
   } else {
     PauseReasons reasons = target_.spec->paused;
     co_await flush_ending_sinks();
     co_await job_->pause(std::move(reasons));
-    co_await job_->release();
+    const MonoTime trimmed_at = job_->job().replica_status().trimmed_at;
+    if (now() < trimmed_at) release_at = Deadline::at(trimmed_at);
+    co_await (now() < trimmed_at ? job_->stop() : job_->release());
     services_.jobs.connect_inputs();
     services_.context.notifier.notify();
   }
   // The target may have changed meanwhile.
   if (changed_.stop_requested()) co_return Result<void>();
   WEIR_CO_CHECK(co_await update_record());
-  if (!target_.may_be_lost || job_->is_stopped()) co_return co_await wait_for_change();
+  if (!target_.may_be_lost || job_->is_stopped()) co_return co_await wait_for_change(release_at);
   // An idle job would not notice the loss until its next write.
   (void)co_await job_->job().confirm_ownership(changed_.token());
   co_return co_await wait_for_change(Deadline::at(now() + streams::kOwnershipLease));
@@ -315,7 +324,7 @@ Task<void> JobReplica::close() {
   }
   follower_.reset();
   phase_ = Phase::kFollowing;
-  is_following_ended_ = is_hot_ = has_read_catalog_ = false;
+  is_following_ended_ = is_hot_ = has_read_catalog_ = is_compacted_ = false;
   applied_revision_ = 0;
   services_.context.notifier.notify();
   services_.on_change();

@@ -110,6 +110,7 @@ class JobReplica {
   bool is_following_ended_ = false;  // its topic was lost
   bool is_hot_ = false;
   bool is_declined_ = false;
+  bool is_compacted_ = false;
   bool is_finished_ = false;
   bool has_read_catalog_ = false;   // to its end, after the takeover
   uint64_t required_revision_ = 0;  // of the catalog after the takeover

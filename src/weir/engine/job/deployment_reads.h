@@ -56,6 +56,8 @@ class DeploymentReads : public DeploymentStatus {
   // Waits until each object is served by a job that is open or has failed to open, unless check_loaded() can already tell that
   // this will not happen. Names without a job are ignored.
   virtual Task<void> load(std::vector<std::string> /*names*/, Duration /*time_max*/, runtime::StopToken /*stop*/) { co_return; }
+  // Waits briefly for the jobs that this process loads after its start, before the status of objects is shown.
+  virtual Task<void> wait_for_start() { co_return; }
   // Errors: kUnavailable if this process does not have the state of the object; 55000 if none will until a member returns.
   virtual Result<void> check_loaded(std::string_view /*name*/) const { return {}; }
   // Keeps the job of an object open at this process, as after a read.

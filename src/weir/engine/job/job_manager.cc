@@ -14,6 +14,9 @@
 namespace weir::engine {
 namespace {
 
+// For all jobs together. A process that takes 30 s to stop is killed.
+constexpr Duration kSpillCacheTimeMax = 10s;
+
 std::string registration_text_of(const DataflowDefinition& dataflow) {
   const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition);
   return sink == nullptr || sink->encoder == nullptr ? "" : sink->encoder->registration_text();
@@ -96,13 +99,17 @@ std::map<uint64_t, JobSpec> JobManager::desired_jobs(const JobIds& ids) const {
   return wanted;
 }
 
-Task<void> JobManager::stop_all() {
+Task<void> JobManager::stop_all(bool saves_spill_caches) {
   for (const auto& [id, job] : jobs_) {
     for (const DataflowDefinition& dataflow : job->spec().dataflows) {
       if (const alert::AlertDataflow* const alert = job->alert(dataflow.name)) dispatcher_.drain(*alert);
     }
   }
   for (const auto& [id, job] : jobs_) co_await job->stop();
+  const MonoTime deadline = context_.env.executor.now() + kSpillCacheTimeMax;
+  for (const auto& [id, job] : jobs_) {
+    if (saves_spill_caches) co_await job->job().save_spill_cache(deadline);
+  }
   jobs_.clear();
   connect_inputs();
 }

@@ -36,7 +36,7 @@ class JobManager {
   JobIds take_added_jobs() { return std::exchange(added_jobs_, {}); }
 
   // Stops and removes all jobs, and leaves their logs.
-  Task<void> stop_all();
+  Task<void> stop_all(bool saves_spill_caches = false);
   // Call it after all jobs have stopped.
   Task<void> close();
 

@@ -22,6 +22,7 @@ Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_vi
 }
 
 constexpr Duration kJobReleaseTimeMax = 2s;
+constexpr Duration kPauseCompactionTimeMax = 10s;
 
 class OpenCanceller final : public runtime::StopCallback {
  public:
@@ -250,6 +251,7 @@ Task<void> RunningJob::pause(PauseReasons reasons) {
   spec_.paused = std::move(reasons);
   if (was_paused) co_return;
   co_await stop();
+  if (job_->equals_log()) (void)co_await job_->compact_log(context_.patience(kPauseCompactionTimeMax));
   job_->release_state();
 }
 

@@ -10,6 +10,7 @@
 #include "weir/engine/job/first_state.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/job_listing.h"
+#include "weir/streams/job/retained_state.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {
@@ -19,6 +20,8 @@ constexpr Duration kClaimTimeMax = 30s;
 constexpr Duration kPublishTimeMax = 5s;
 constexpr Duration kNameLookupTimeout = 3s;  // the longest wait after a mistyped name
 constexpr Duration kRetryPause = 2s;
+// A start waits for its smallest jobs, up to this total size of their logs. They take a few milliseconds to load.
+constexpr uint64_t kUndeferredLogBytesMax = 1 << 20;
 
 // A source with a connector and its tables are not mere declarations: they exist on one node.
 std::string claimed_kind(const ObjectEntry& entry, const ObjectsFile& file) {
@@ -49,13 +52,14 @@ Task<Warnings> flush_connector_sinks(EngineContext* context, const JobManager* j
 
 }  // namespace
 
-Task<Result<void>> LocalDeployment::start() {
+Task<Result<void>> LocalDeployment::start(bool defers_large_jobs) {
   store_.update_hold();
   Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
   store_.set_unauthorized(std::move(unauthorized));
   WEIR_CO_CHECK(co_await remove_unused_directories());
   for (const auto& [name, error] : objects().invalid) context_.env.log.error("cannot load {}", error.message());
   stopped_jobs_ = changed_jobs({}, objects());
+  defers_large_jobs_ = defers_large_jobs;
   // Objects may have been paused, or become invalid, since their jobs were stored.
   Objects next = with_unauthorized_isolated();
   normalize_jobs(next);
@@ -69,10 +73,60 @@ Task<Result<void>> LocalDeployment::start() {
   co_return Result<void>();
 }
 
-Task<void> LocalDeployment::stop() {
+Task<void> LocalDeployment::defer_large_jobs(std::map<uint64_t, JobSpec>* wanted) {
+  std::set<std::pair<uint64_t, uint64_t>> by_size;
+  for (const auto& [id, spec] : *wanted) {
+    const auto files = co_await context_.env.disk.list(jobs_.job_dir(id));
+    uint64_t bytes = 0;
+    for (const runtime::DirEntry& file : files.value_or(std::vector<runtime::DirEntry>())) bytes += file.size;
+    by_size.emplace(bytes, id);
+  }
+  uint64_t total_bytes = 0;
+  for (const auto& [bytes, id] : by_size) {
+    total_bytes += bytes;
+    if (total_bytes <= kUndeferredLogBytesMax) continue;
+    deferred_jobs_.push_back(id);
+    wanted->erase(id);
+  }
+}
+
+Task<void> LocalDeployment::load_deferred_jobs() {
+  for (; has_deferred_jobs(); deferred_jobs_.pop_front()) co_await restart(deferred_jobs_.front());
+}
+
+bool LocalDeployment::is_deferred(uint64_t job) const {
+  return std::ranges::count(deferred_jobs_, job) > 0 && jobs_.find(job) == nullptr;
+}
+
+JobHealth LocalDeployment::job_health(uint64_t job) const {
+  return {is_deferred(job) ? JobHealth::State::kStarting : JobHealth::State::kRunning, member()};
+}
+
+Task<void> LocalDeployment::load(std::vector<std::string> names, Duration time_max, runtime::StopToken stop) {
+  const Deadline deadline = Deadline::at(context_.env.executor.now() + time_max);
+  while (std::ranges::any_of(names, [this](const std::string& name) { return !check_loaded(name); })) {
+    const Result<void> woken = co_await context_.notifier.waiting.wait(context_.env.executor, deadline, stop);
+    if (!woken) break;
+  }
+}
+
+Task<void> LocalDeployment::wait_for_start() {
+  std::vector<std::string> names;
+  if (has_deferred_jobs()) std::ranges::transform(objects().file.objects, std::back_inserter(names), &ObjectEntry::name);
+  return load(std::move(names), kShortLoadTimeMax, {});
+}
+
+Result<void> LocalDeployment::check_loaded(std::string_view name) const {
+  const ObjectEntry* const entry = has_deferred_jobs() ? objects().entry(name) : nullptr;
+  if (entry == nullptr || !is_deferred(entry->serving_job())) return {};
+  return fail(ErrorCode::kUnavailable,
+              fmt::format("{} \"{}\" is still being loaded; try again later", name_of(entry->kind), name));
+}
+
+Task<void> LocalDeployment::stop(bool saves_spill_caches) {
   is_stopped_ = true;
   co_await sources_.stop_all();
-  co_await jobs_.stop_all();
+  co_await jobs_.stop_all(saves_spill_caches);
 }
 
 Result<void> LocalDeployment::check_changeable() const {
@@ -133,7 +187,13 @@ Task<Result<void>> LocalDeployment::commit(Objects next, Names new_dataflows) {
 
 Task<Result<void>> LocalDeployment::store_renames(RenamePlan* plan) {
   const Result<void> written = co_await write_renamed_jobs(plan);
-  co_return co_await store_objects(written, std::move(plan->next));
+  WEIR_CO_CHECK(co_await store_objects(written, std::move(plan->next)));
+  for (const auto& [id, job] : plan->jobs) {
+    const RunningJob* const origin = jobs_.find(job.origin);
+    const auto retained = origin == nullptr ? nullptr : origin->job().retain_state();
+    if (retained != nullptr) renamed_states_[id] = retained->renamed(job.renames);
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> LocalDeployment::store_objects(Result<void> written, Objects next) {
@@ -240,6 +300,8 @@ Task<void> LocalDeployment::reconcile() {
   JobIds changed = store_.take_changed_jobs();
   changed.merge(std::exchange(stopped_jobs_, {}));
   std::map<uint64_t, JobSpec> wanted = jobs_.desired_jobs(changed);
+  if (std::exchange(defers_large_jobs_, false)) co_await defer_large_jobs(&wanted);
+  auto renamed_states = std::exchange(renamed_states_, {});
   for (auto& [id, spec] : wanted) {
     if (store_.hold_reason().empty()) break;
     for (const DataflowDefinition& dataflow : spec.dataflows)
@@ -266,7 +328,7 @@ Task<void> LocalDeployment::reconcile() {
     if (!removed) context_.env.log.warning("cannot remove the state of job {}: {}", id, removed.error().describe());
   }
   for (auto& [id, spec] : wanted) {
-    streams::ReusedState reused;
+    streams::ReusedState reused{std::move(renamed_states[id])};
     if (obsolete.contains(id)) {
       reused.retained = jobs_.find(id)->job().retain_state();
       jobs_.remove(id);
