@@ -21,6 +21,7 @@ constexpr size_t kShownWaitingFiringsMax = 10'000;  // of each alert
 
 Task<Result<StatementResult>> ShowStatements::show_steps(const sql::ShowSteps* statement, const auth::Caller* caller) {
   const std::string& name = statement->name;
+  co_await deployment_->wait_for_start();
   std::optional<VisibleObjects> visible;
   if (privileges_.is_restricted(*caller)) visible = co_await privileges_.visible_objects(caller);
   const sql::Catalog& catalog = store_.objects().catalog;
@@ -77,11 +78,13 @@ Task<Result<StatementResult>> ShowStatements::show_status(sql::ShowStatus what, 
 }
 
 Task<Result<StatementResult>> ShowStatements::show_warnings(const auth::Caller* caller) {
+  co_await deployment_->wait_for_start();
   std::vector<Warning> warnings = co_await warnings_.visible_to(caller);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = warning_rows(std::move(warnings))};
 }
 
 Task<Result<StatementResult>> ShowStatements::show_watermarks(const auth::Caller* caller) {
+  co_await deployment_->wait_for_start();
   std::optional<VisibleObjects> visible;
   if (privileges_.is_restricted(*caller)) visible = co_await privileges_.visible_objects(caller);
   const sql::Catalog& catalog = store_.objects().catalog;
