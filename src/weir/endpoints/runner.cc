@@ -6,6 +6,7 @@
 #include "weir/codec/json.h"
 #include "weir/columnar/expression/parameter.h"
 #include "weir/engine/view_warnings.h"
+#include "weir/runtime/cached_reads.h"
 
 namespace weir::endpoints {
 namespace {
@@ -122,13 +123,14 @@ std::optional<ResultRows> Runner::read(const engine::ServedEndpoint& endpoint, C
                                        std::vector<columnar::Value>& values) const {
   values.push_back({{columnar::TypeKind::kTimestamptz}, environment_.clock.wall_ms() * 1000});
   std::optional<engine::ResultChunk> found;
+  const runtime::CachedReadScope cached_reads;
   {
     const columnar::ParameterScope parameters(values);
     found = cached.plan->read->run(rows);
   }
   values.pop_back();
   if (!found) {
-    cached.uses_to_skip = kUsesSkippedAfterLargeLookup;
+    if (!cached_reads.has_missed()) cached.uses_to_skip = kUsesSkippedAfterLargeLookup;
     return std::nullopt;
   }
   RowsBuilder builder(cached.plan->columns, endpoint.definition->rows_max);

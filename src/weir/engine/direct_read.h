@@ -26,8 +26,8 @@ class DirectRead {
   virtual Pin try_pin(MonoTime now) const = 0;
   // On the engine's shard, while the engine runs. Null if the statement must run as a cursor.
   virtual runtime::Task<Pin> pin(runtime::StopToken stop) const = 0;
-  // On any shard. Returns the whole result, or nullopt if the statement must run as a cursor: it needs the disk, reads too many
-  // rows, or fails.
+  // On any thread. Returns the whole result, or nullopt if the statement reads too many rows, or fails. It may wait for the disk,
+  // so a shard calls it within a runtime::CachedReadScope.
   virtual std::optional<ResultChunk> run(const ServedRows& rows) const = 0;
 };
 

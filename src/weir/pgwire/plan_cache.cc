@@ -6,6 +6,7 @@
 #include "weir/base/utf8.h"
 #include "weir/columnar/expression/parameter.h"
 #include "weir/engine/complete_results.h"
+#include "weir/runtime/cached_reads.h"
 
 namespace weir::pgwire {
 namespace {
@@ -98,7 +99,15 @@ Task<std::shared_ptr<RowReader>> PlanCache::read(const QueryTemplate* query, std
   }
   // If the catalog has changed meanwhile, the snapshot may be that of another relation.
   if (!calls_.backend().is_current(plan) || !calls_.check()) co_return nullptr;
-  std::optional<engine::ResultChunk> rows = pin == nullptr ? std::nullopt : run(plan, *pin, *query, bound);
+  std::optional<engine::ResultChunk> rows;
+  const auto look_up = [&] { rows = run(plan, *pin, *query, bound); };
+  bool needs_disk = false;
+  if (pin != nullptr) {
+    const runtime::CachedReadScope cached_reads;
+    look_up();
+    needs_disk = cached_reads.has_missed();
+  }
+  if (needs_disk) (void)co_await session_.offload(look_up);
   if (!rows) {
     record_failure(*entry);
     co_return nullptr;

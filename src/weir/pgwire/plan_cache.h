@@ -21,6 +21,8 @@ class CallContextSource {
  public:
   virtual CallContext make_call_context(std::string_view sql) = 0;
   virtual const Settings& settings() const = 0;
+  // See SessionScheduler.
+  virtual Task<Result<void>> offload(FunctionRef<void()> work) = 0;
 
  protected:
   ~CallContextSource() = default;

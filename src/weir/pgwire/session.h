@@ -106,7 +106,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
     if (text_bytes <= SessionScheduler::kInlineBytesMax) co_return work();
     decltype(work()) result = fail(ErrorCode::kCancelled);
     const auto call = [&] { result = work(); };
-    WEIR_CO_CHECK(co_await scheduler_.offload(start_.pool_user(), connection_.closing(), call));
+    WEIR_CO_CHECK(co_await offload(call));
     co_return result;
   }
   template <typename T>
@@ -141,6 +141,9 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Task<Outcomes> run_cached(const QueryTemplate* query, std::span<const ParameterText> bound);
   Task<Result<Outcome>> run_single_result(ScriptStatement statement);
   CallContext make_call_context(std::string_view sql) override;
+  Task<Result<void>> offload(FunctionRef<void()> work) override {
+    return scheduler_.offload(start_.pool_user(), connection_.closing(), work);
+  }
   // Errors: 42501 if `assignment` sets a role that the user may not act as.
   Task<Result<void>> check_role(SettingAssignment assignment);
   void warn_of_database(std::string_view sql);

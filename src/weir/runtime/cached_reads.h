@@ -11,6 +11,12 @@ class CachedReadScope {
   CachedReadScope(const CachedReadScope&) = delete;
   CachedReadScope& operator=(const CachedReadScope&) = delete;
   ~CachedReadScope();
+
+  // Whether a read has failed in this scope.
+  bool has_missed() const;
+
+ private:
+  unsigned misses_before_;
 };
 
 }  // namespace weir::runtime

@@ -9,7 +9,6 @@
 #include "weir/engine/query/query_rows.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_reading.h"
-#include "weir/runtime/cached_reads.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/source/topic_readers.h"
 
@@ -69,7 +68,6 @@ class ServedViews::Read final : public DirectRead {
   Task<Pin> pin(runtime::StopToken stop) const override { return tables_.empty() ? pin_view(stop) : pin_table(stop); }
 
   std::optional<ResultChunk> run(const ServedRows& served) const override {
-    const runtime::CachedReadScope cached_reads;
     DirectMemoryLimit limit;
     const ActivityScope activity(Activity::Kind::kStatement, text_);
     const ChargeScope charges(limit);

@@ -17,6 +17,7 @@ namespace weir::runtime {
 namespace {
 
 thread_local int cached_read_scopes = 0;
+thread_local unsigned cached_read_misses = 0;
 
 class RealTemporaryFile final : public TemporaryFile {
  public:
@@ -43,6 +44,7 @@ class RealTemporaryFile final : public TemporaryFile {
       const iovec part{into.data(), into.size()};
       const ssize_t read = ::preadv2(fd_, &part, 1, static_cast<off_t>(position), cached_read_scopes > 0 ? RWF_NOWAIT : 0);
       if (read < 0 && errno == EINTR) continue;
+      if (read < 0 && cached_read_scopes > 0) ++cached_read_misses;
       if (read <= 0) return disk_failure("read a temporary file in", dir_, read < 0 ? errno : EIO);
       position += static_cast<uint64_t>(read);
       into = into.subspan(static_cast<size_t>(read));
@@ -71,8 +73,9 @@ class RealTemporaryFile final : public TemporaryFile {
 
 }  // namespace
 
-CachedReadScope::CachedReadScope() { ++cached_read_scopes; }
+CachedReadScope::CachedReadScope() : misses_before_(cached_read_misses) { ++cached_read_scopes; }
 CachedReadScope::~CachedReadScope() { --cached_read_scopes; }
+bool CachedReadScope::has_missed() const { return cached_read_misses != misses_before_; }
 
 Result<std::unique_ptr<TemporaryFile>> create_temporary_file(Disk& disk, const std::string& dir) {
   if (auto* const factory = dynamic_cast<TemporaryFileFactory*>(&disk)) return factory->create_temporary(dir);
