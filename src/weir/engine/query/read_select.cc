@@ -9,11 +9,12 @@
 
 namespace weir::engine {
 
-Result<sql::SelectRows> select_rows_of(const streams::ViewLayout& view, const Engine::ReadQuery& query) {
-  const columnar::Schema& schema = *view.schema;
-  sql::SelectRows select{.plan = sql::leaf(streams::PlanNode::Kind::kView, query.view, view.schema),
+Result<sql::SelectRows> select_rows_of(const streams::View& view, const Engine::ReadQuery& query) {
+  const streams::ViewLayout layout = view.layout();
+  const columnar::Schema& schema = *layout.schema;
+  sql::SelectRows select{.plan = sql::leaf(streams::PlanNode::Kind::kView, query.view, layout.schema),
                          .names = sql::names_of_fields(schema),
-                         .is_ordered = true,
+                         .is_ordered = !query.order.empty() || view.row_table().spilled_bytes() == 0,
                          .limit = query.limit};
   const auto column_named = [&](const std::string& name) -> Result<size_t> {
     if (const std::optional<size_t> column = schema.find(name)) return *column;
@@ -39,8 +40,8 @@ Result<sql::SelectRows> select_rows_of(const streams::ViewLayout& view, const En
     WEIR_TRY(const size_t column, column_named(name));
     sort_by(column, is_descending);
   }
-  for (const size_t column : view.key) sort_by(column, false);
-  for (size_t column = 0; view.key.empty() && column < schema.fields.size(); ++column) sort_by(column, false);
+  for (const size_t column : layout.key) sort_by(column, false);
+  for (size_t column = 0; layout.key.empty() && column < schema.fields.size(); ++column) sort_by(column, false);
   return select;
 }
 

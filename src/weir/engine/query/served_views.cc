@@ -11,6 +11,7 @@
 #include "weir/engine/query/view_reading.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/source/topic_readers.h"
+#include "weir/streams/view/view_publication.h"
 
 namespace weir::engine {
 namespace {
@@ -65,7 +66,13 @@ class ServedViews::Read final : public DirectRead {
     return now < lease.until && lease.catalog_version == catalog_version_ && !needs_redaction ? lease.rows : nullptr;
   }
 
-  Task<Pin> pin(runtime::StopToken stop) const override { return tables_.empty() ? pin_view(stop) : pin_table(stop); }
+  // A cursor knows the values of the parameters, and may therefore not need the snapshot (query_snapshots.h).
+  Task<Pin> pin(runtime::StopToken stop) const override {
+    const streams::View* const view =
+        tables_.empty() ? serving_view(*owner_.deployment_, leaf_.name) : owner_.caches_.current_view(leaf_.name);
+    if (view == nullptr || view->publication().is_slow_to_prepare()) co_return nullptr;
+    co_return co_await (tables_.empty() ? pin_view(stop) : pin_table(stop));
+  }
 
   std::optional<ResultChunk> run(const ServedRows& served) const override {
     DirectMemoryLimit limit;

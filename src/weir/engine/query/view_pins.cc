@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/query_snapshots.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/streams/view/view_snapshot.h"
 
@@ -57,13 +58,13 @@ streams::View* serving_view(const DeploymentStatus& deployment, std::string_view
   return job == nullptr ? nullptr : job->view(name);
 }
 
-Task<void> prepare_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names,
-                         runtime::StopToken stop) {
+Task<void> prepare_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names, runtime::StopToken stop,
+                         const sql::SelectRows* query) {
   for (const std::string& name : names) {
     const streams::View* const view = serving_view(*deployment, name);
     if (view == nullptr) continue;
     const streams::SnapshotSourcePtr source = view->snapshots();
-    for (bool has_more = source->pin()->find(name) == nullptr; has_more && !stop.stop_requested();) {
+    for (bool has_more = needs_preparation(*view, query); has_more && !stop.stop_requested();) {
       (void)co_await context->query_pool.preparation().acquire(context->env.executor);
       const runtime::HeldPermit turn(context->query_pool.preparation());
       has_more = source->prepare_step(name);
@@ -73,7 +74,8 @@ Task<void> prepare_views(EngineContext* context, CurrentReads deployment, std::v
 }
 
 Task<Result<void>> wait_for_views(EngineContext* context, CurrentReads deployment, const streams::PlanNode* plan,
-                                  std::vector<std::string> names, bool pins, QueryControl* control) {
+                                  std::vector<std::string> names, bool pins, QueryControl* control,
+                                  const sql::SelectRows* query) {
   const auto is_served = [&](const std::string& name) {
     const streams::View* const view = serving_view(*deployment, name);
     return view != nullptr && view->schema() == *leaf_of(*plan, name)->schema;
@@ -84,7 +86,7 @@ Task<Result<void>> wait_for_views(EngineContext* context, CurrentReads deploymen
       WEIR_CO_CHECK(check_as_planned(*plan, name, deployment->objects().catalog));
       WEIR_CO_CHECK(co_await wait_for_view(context, deployment, name, leaf_of(*plan, name)->schema, control));
     }
-    if (pins) co_await prepare_views(context, deployment, names, control->token());
+    if (pins) co_await prepare_views(context, deployment, names, control->token(), query);
     if (control->is_stopped() || std::ranges::all_of(names, is_served)) co_return control->check();
   }
 }

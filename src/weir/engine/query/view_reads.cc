@@ -7,24 +7,22 @@
 #include "weir/engine/query/query_results.h"
 #include "weir/engine/query/read_select.h"
 #include "weir/engine/query/view_pins.h"
+#include "weir/engine/query_snapshots.h"
 
 namespace weir::engine {
-namespace {
 
-// `catalog` contains only the objects that are visible to the reader.
-Result<streams::ViewSnapshotPtr> pin_for_read(const DeploymentReads& deployment, const Engine::ReadQuery& query,
-                                              const sql::Catalog& catalog) {
+Result<ViewReads::PinnedRead> ViewReads::pin_for_read(const Engine::ReadQuery& query, const sql::Catalog& catalog) const {
   const sql::ObjectPtr object = catalog.find(query.view);
   if (object == nullptr) {
     const std::string nearest = catalog.nearest(query.view);
     return fail(ErrorCode::kNotFound, fmt::format("view \"{}\" does not exist{}", query.view,
                                                   nearest.empty() ? "" : fmt::format("; did you mean \"{}\"?", nearest)));
   }
-  const RunningJob* const job = deployment.serving(query.view);
+  const RunningJob* const job = deployment_->serving(query.view);
   const streams::View* const view = job == nullptr ? nullptr : job->view(query.view);
   if (view == nullptr) {
     if (object->kind == sql::ObjectKind::kMaterializedView) {
-      WEIR_CHECK(deployment.check_loaded(query.view));
+      WEIR_CHECK(deployment_->check_loaded(query.view));
       const std::string_view state =
           job != nullptr && job->has_failed() ? "cannot be read; run SHOW CREATE for the reason" : "is starting";
       return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", query.view, state));
@@ -32,21 +30,19 @@ Result<streams::ViewSnapshotPtr> pin_for_read(const DeploymentReads& deployment,
     return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is {}; only materialized views can be read", query.view,
                                                          sql::kind_with_article(object->kind)));
   }
-  return view->pin();
+  WEIR_TRY(const sql::SelectRows statement, select_rows_of(*view, query));
+  return PinnedRead{statement, pin_for_query(*view, &statement)};
 }
 
-}  // namespace
-
-Task<Result<ViewRows>> ViewReads::read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned,
+Task<Result<ViewRows>> ViewReads::read_snapshot(const Engine::ReadQuery* query, Result<PinnedRead> pinned,
                                                 const auth::Caller* caller) {
-  WEIR_CO_TRY(streams::ViewSnapshotPtr snapshot, std::move(pinned));
-  WEIR_CO_TRY(const sql::SelectRows statement, select_rows_of(snapshot->layout(), *query));
-  std::vector<size_t> key = snapshot->layout().key;
+  WEIR_CO_TRY(PinnedRead read, std::move(pinned));
+  std::vector<size_t> key = read.snapshot->layout().key;
   QueryControl control(context_.env, {context_.options.memory_max, &context_.budget}, query->view);
   control.set_pool(context_.query_pool, *caller);
   control.cancel_on(context_.stop.token());
-  QueryRun reading(context_.env, statement, control, {});
-  reading.computation().add_snapshot(0, std::move(snapshot));
+  QueryRun reading(context_.env, read.statement, control, {});
+  reading.computation().add_snapshot(0, std::move(read.snapshot));
   WEIR_CO_CHECK(co_await reading.finish());
   WEIR_CO_TRY(ViewRows found, co_await take_values(&reading, &control));
   found.key = std::move(key);
@@ -72,12 +68,17 @@ Task<std::vector<Result<ViewRows>>> ViewReads::read_all(std::vector<Engine::Read
     if (allowed[i] && object != nullptr && object->kind == sql::ObjectKind::kMaterializedView) views.push_back(object->name);
   }
   co_await deployment_->load(views, kShortLoadTimeMax, {});
-  co_await prepare_views(&context_, deployment_, std::move(views), {});
-  std::vector<Result<streams::ViewSnapshotPtr>> pins;
+  for (const Engine::ReadQuery& query : queries) {
+    const streams::View* const view =
+        std::ranges::count(views, query.view) > 0 ? serving_view(*deployment_, query.view) : nullptr;
+    if (view == nullptr) continue;
+    const Result<sql::SelectRows> statement = select_rows_of(*view, query);
+    if (statement) co_await prepare_views(&context_, deployment_, std::vector(1, query.view), {}, &*statement);
+  }
+  std::vector<Result<PinnedRead>> pins;
   std::vector<WarningSubject> subjects;
   for (size_t i = 0; i < queries.size(); ++i) {
-    pins.push_back(allowed[i] ? pin_for_read(*deployment_, queries[i], known ? *known : store_.objects().catalog)
-                              : fail(allowed[i].error()));
+    pins.push_back(allowed[i] ? pin_for_read(queries[i], known ? *known : store_.objects().catalog) : fail(allowed[i].error()));
     subjects.push_back(pins[i] ? warnings_.subject(queries[i].view) : WarningSubject());
   }
   const std::vector<std::vector<Warning>> warnings = co_await warnings_.each(subjects, &caller);

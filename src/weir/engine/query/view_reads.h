@@ -8,6 +8,7 @@
 #include "weir/engine/engine.h"
 #include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/status/object_warnings.h"
+#include "weir/streams/view/view_snapshot.h"
 
 namespace weir::engine {
 
@@ -20,8 +21,13 @@ class ViewReads {
   Task<std::vector<Result<ViewRows>>> read_all(std::vector<Engine::ReadQuery> queries, auth::Caller caller);
 
  private:
-  Task<Result<ViewRows>> read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned,
-                                       const auth::Caller* caller);
+  struct PinnedRead {
+    sql::SelectRows statement;
+    streams::ViewSnapshotPtr snapshot;
+  };
+  // `catalog` contains only the objects that are visible to the reader.
+  Result<PinnedRead> pin_for_read(const Engine::ReadQuery& query, const sql::Catalog& catalog) const;
+  Task<Result<ViewRows>> read_snapshot(const Engine::ReadQuery* query, Result<PinnedRead> pinned, const auth::Caller* caller);
 
   EngineContext& context_;
   const ObjectStore& store_;

@@ -15,6 +15,14 @@
 namespace weir::streams {
 namespace {
 
+// The tree of so many entries is built at once.
+constexpr size_t kQuickTreeEntriesMax = 4096;
+constexpr uint64_t kSelectedRowsMax = 10'000;
+constexpr uint64_t kSelectedSpilledRowsMax = 1000;
+constexpr uint64_t kSelectedBytesMax = uint64_t{8} << 20;
+// A query that reads a copy cannot use a cached plan, which costs as much as adding this many entries to a tree.
+constexpr size_t kCopyingQueryWork = 512;
+
 // Of the rows, and of the indexes.
 std::array<TableVersions*, 2> versions_of_view(PublishedRows& rows) {
   return {&rows.table().rows().start_versions(), &rows.indexes().table().rows().start_versions()};
@@ -59,6 +67,49 @@ void ViewPublication::on_changed() {
   if (is_alone_) publisher_->publish();
 }
 
+size_t ViewPublication::entries_in_memory() const {
+  return view_.row_table().rows().index().size() + rows_.indexes().table().rows().index().size();
+}
+
+bool ViewPublication::is_slow_to_prepare() const { return current_ == nullptr && entries_in_memory() > kQuickTreeEntriesMax; }
+
+bool ViewPublication::may_copy(const RowSelection& selection) const {
+  const Table& table = view_.row_table();
+  const uint64_t rows = selection.keys.size() + std::min<uint64_t>(selection.any_rows, table.size());
+  return rows <= (table.spilled_bytes() > 0 ? kSelectedSpilledRowsMax : kSelectedRowsMax) &&
+         rows * table.rows().data_bytes() / std::max<size_t>(table.size(), 1) <= kSelectedBytesMax;
+}
+
+ViewSnapshotPtr ViewPublication::copy_rows(const RowSelection& selection) {
+  auto readers = std::make_shared<ViewReaders>(view_.layout());
+  PublishedRows copy(view_.layout());
+  const auto add_row = [&](std::string_view key, std::string_view row) {
+    if (readers->format.row_of(key, row).count > 0) copy.table().put(key, row);
+    return copy.table().size() < selection.any_rows;
+  };
+  const Result<void> read = catch_spill_failure([&] {
+    if (selection.any_rows > 0) view_.row_table().scan_all(add_row);
+    std::string buffer;
+    for (const std::string& key : selection.keys) {
+      if (const std::optional<std::string_view> row = view_.row_table().peek(key, buffer)) add_row(key, *row);
+    }
+  });
+  if (!read) return nullptr;
+  copying_work_ += kCopyingQueryWork + copy.table().size();
+  if (readers_ == nullptr && copying_work_ >= entries_in_memory()) publisher()->prepare_step(name());
+  while (!build_view_versions(copy)) {
+  }
+  const auto [rows, index_entries] = versions_of_view(copy);
+  SnapshotTables tables{rows->current(), index_entries->current(), {}};
+  return std::make_shared<const ViewSnapshot>(std::move(readers), make_summary(false),
+                                              std::make_shared<const SnapshotTables>(std::move(tables)));
+}
+
+ViewSnapshot::Summary ViewPublication::make_summary(bool is_spilled) const {
+  MissingRows missing = view_.missing();
+  return {view_.rows(), view_.changed_epoch(), missing.count, std::move(missing.reason), is_spilled};
+}
+
 bool ViewPublication::prepare_step() {
   view_.take_back_rows();
   is_active_ = true;
@@ -78,9 +129,7 @@ ViewSnapshotPtr ViewPublication::make_snapshot() const {
   const auto [rows, index_entries] = versions_of_view(visible);
   SnapshotTables tables{rows->current(), index_entries->current(), visible.indexes().complete()};
   if (previous_ == nullptr) tables.position = readers_->top_rows.publish(rows_.table().size());
-  MissingRows missing = view_.missing();
-  ViewSnapshot::Summary summary{visible.size(), view_.changed_epoch(), missing.count, std::move(missing.reason),
-                                tables.rows->is_spilled() || tables.index_entries->is_spilled()};
+  ViewSnapshot::Summary summary = make_summary(tables.rows->is_spilled() || tables.index_entries->is_spilled());
   for (const ViewIndexes::Index& index : tables.indexes) summary.indexes.push_back(index.columns);
   if (current_ != nullptr && current_->summary() == summary) {
     const std::shared_ptr<const SnapshotTables> known = current_->lock();
@@ -109,15 +158,18 @@ bool ViewPublication::maintain(MonoTime now) {
     is_active_ = false;
     return false;
   }
+  if (current_ == nullptr) return prepare_step();
   readers_->top_rows.maintain(now);
   if (readers_->was_read.exchange(false)) read_at_ = now;
   if (now < read_at_ + kSnapshotIdleTime) return (readers_->needs_key_order || all[0]->has_key_runs()) && all[0]->order_step();
   rows_.set_top_rows(nullptr);
   readers_.reset();
+  copying_work_ = 0;
   return false;
 }
 
 size_t ViewPublication::bytes() const {
+  if (!is_active_) return 0;
   const auto [rows, index_entries] = versions_of_view(rows_);
   return rows->bytes() + index_entries->bytes() + (readers_ != nullptr ? readers_->top_rows.bytes() : 0);
 }
