@@ -14,6 +14,7 @@
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_refresh.h"
+#include "weir/engine/query_snapshots.h"
 #include "weir/engine/status/version_report.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/sql/binder/statement/direct_topics.h"
@@ -345,17 +346,17 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       views.push_back(name);
     }
   }
-  WEIR_CO_CHECK(co_await wait_for_views(&context_, deployment_, statement->plan.get(), views, true, control));
+  WEIR_CO_CHECK(co_await wait_for_views(&context_, deployment_, statement->plan.get(), views, true, control, statement));
   // All views are pinned at the same moment.
   for (const std::string& name : views) {
     subjects.push_back(warnings_.subject(name));
-    query->computation().add_snapshot(input_named(*query, name), serving_view(*deployment_, name)->pin());
+    query->computation().add_snapshot(input_named(*query, name), pin_for_query(*serving_view(*deployment_, name), statement));
   }
   const std::vector<std::vector<Warning>> warnings = co_await warnings_.each(std::move(subjects), &queries->caller);
   for (const std::vector<Warning>& of_one : warnings) {
     for (const Warning& warning : of_one) query->warn(warning);
   }
-  if (!sources.empty()) co_await read_caches(query, &sources, queries->request->table_ticket, control);
+  if (!sources.empty()) co_await read_caches(query, statement, &sources, queries->request->table_ticket, control);
   WEIR_CO_CHECK(check_complete_result(*queries->request, query->warnings()));
   Result<void> done;
   if (!sources.empty()) done = co_await read_sources(query, std::move(sources), control);
@@ -365,11 +366,11 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   co_return co_await finish_effects(&queries->request->session, control);
 }
 
-Task<void> QueryService::read_caches(QueryRun* query, std::vector<streams::SourceDefinition>* sources, uint64_t ticket,
-                                     QueryControl* control) {
+Task<void> QueryService::read_caches(QueryRun* query, const sql::SelectRows* statement,
+                                     std::vector<streams::SourceDefinition>* sources, uint64_t ticket, QueryControl* control) {
   QueryComputation& computation = query->computation();
   const std::vector<TableRead> reads = table_reads_of(*computation.plan());
-  const std::vector<CachedTable> tables = co_await caches_.read(&reads, ticket, control->token());
+  const std::vector<CachedTable> tables = co_await caches_.read(&reads, ticket, control->token(), statement);
   if (tables.empty()) co_return;
   std::vector<std::string> names;
   for (const CachedTable& table : tables) {

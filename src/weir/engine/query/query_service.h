@@ -98,8 +98,8 @@ class QueryService final : private SelectRunner {
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                          QueryControl* control);
   // Gives `query` the snapshots of those `sources` that have a cache, and removes them from the list.
-  Task<void> read_caches(QueryRun* query, std::vector<streams::SourceDefinition>* sources, uint64_t ticket,
-                         QueryControl* control);
+  Task<void> read_caches(QueryRun* query, const sql::SelectRows* statement, std::vector<streams::SourceDefinition>* sources,
+                         uint64_t ticket, QueryControl* control);
   // Reads the topics of `query`, and verifies that those with AS OF are complete.
   Task<Result<void>> read_sources(QueryRun* query, std::vector<streams::SourceDefinition> sources, QueryControl* control);
   // Lets the session functions of `queries` record their effects.

@@ -5,7 +5,6 @@
 
 #include "weir/streams/source/cut_reader.h"
 #include "weir/streams/step_method.h"
-#include "weir/streams/view/view_snapshot.h"
 
 namespace weir::engine {
 namespace {
@@ -168,7 +167,6 @@ Task<bool> CacheJob::catch_up(StableRange range, runtime::StopToken stop) {
     pause = std::min(2 * pause, kCachePollMax);
   }
   if (!loaded_tombstones_) loaded_tombstones_ = status_.tombstones;
-  co_await streams::prepare_snapshot(&context_.env, view_->snapshots(), view_->name(), stop);
   co_return !stop.stop_requested();
 }
 

@@ -27,8 +27,8 @@ class CacheJob final : private streams::JobListener {
   // Whether a new job may be smaller, or no longer see the bad records, because of compaction.
   bool is_outdated() const;
 
-  // Waits until the view has the records of `range`, or for a captured table the last cut, and can be pinned at once. Returns
-  // false if the topic must be replayed, which waits for brokers and gives the errors and warnings.
+  // Waits until the view has the records of `range`, or for a captured table the last cut. Returns false if the topic must be
+  // replayed, which waits for brokers and gives the errors and warnings.
   Task<bool> catch_up(StableRange range, runtime::StopToken stop);
   Task<Result<void>> wait_for_epoch(Deadline deadline, runtime::StopToken stop);
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/engine/query_snapshots.h"
+
 namespace weir::engine {
 namespace {
 
@@ -71,14 +73,16 @@ Task<std::shared_ptr<CacheJob>> TableCache::current_job(uint64_t ticket, runtime
 }
 
 std::optional<TableState> TableCache::recent_state() {
-  if (use_view() == nullptr || context_.env.executor.now() >= recent_until_) return std::nullopt;
+  if (use_view() == nullptr || context_.env.executor.now() >= recent_until_ || needs_preparation(job_->view(), nullptr))
+    return std::nullopt;
   return job_->state(read_range_);
 }
 
 Task<Result<TableState>> TableCache::current_state(uint64_t ticket, runtime::StopToken stop) {
   WEIR_CO_TRY(StableRange range, co_await stable_range(ticket, stop));
   const std::shared_ptr<CacheJob> job = co_await current_job(ticket, stop);
-  if (job != nullptr && !job->is_stopped()) co_return job->state(range);
+  if (job != nullptr) co_await streams::prepare_snapshot(&context_.env, job->view().snapshots(), source_.name, stop);
+  if (job != nullptr && !job->is_stopped() && !stop.stop_requested()) co_return job->state(range);
   co_return TableState{std::move(range.topic), std::move(range.ends)};
 }
 

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/engine/query_error.h"
+#include "weir/engine/query_snapshots.h"
 #include "weir/engine/table/table_cache.h"
 #include "weir/streams/source/decoded_chunk.h"
 #include "weir/streams/source/source_columns.h"
@@ -151,7 +152,8 @@ Task<void> TableCaches::maintain(TableCaches* self) {
   self->is_maintained_ = false;
 }
 
-Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop) {
+Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop,
+                                                 const sql::SelectRows* query) {
   if (ticket == 0) ticket = this->ticket();
   WEIR_ASSERT(ticket <= tickets_, ticket, tickets_);
   std::vector<CacheRead> all;
@@ -162,6 +164,9 @@ Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* r
     const bool is_as_planned = source->schema == read.schema || *source->schema == *read.schema;
     if (const CachePtr cache = read.is_cacheable && is_as_planned ? cache_of(read.name) : nullptr)
       all.back().job = co_await cache->current_job(ticket, stop);
+    if (const std::shared_ptr<CacheJob> job = all.back().job; job != nullptr && needs_preparation(job->view(), query))
+      co_await streams::prepare_snapshot(&context_.env, job->view().snapshots(), read.name, stop);
+    if (stop.stop_requested()) co_return std::vector<CachedTable>();
   }
   std::ranges::sort(all, {}, &CacheRead::database);
   std::vector<CachedTable> tables;
@@ -173,8 +178,8 @@ Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* r
     const bool agree = co_await wait_for_common_cut(group, Deadline::at(context_.env.executor.now() + kCommonCutWaitMax), stop);
     if (!agree) continue;
     for (const CacheRead& one : group)
-      tables.push_back({one.read->name, one.job->view().pin(), one.job->status().bad_records, one.job->status().last_bad_record,
-                        one.job->status().issues});
+      tables.push_back({one.read->name, pin_for_query(one.job->view(), query), one.job->status().bad_records,
+                        one.job->status().last_bad_record, one.job->status().issues});
   }
   co_return tables;
 }

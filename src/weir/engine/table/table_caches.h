@@ -45,7 +45,9 @@ class TableCaches {
   uint64_t ticket() { return ++tickets_; }
   // Returns snapshots with every record that was committed before `ticket`, or before the call if it is 0. The caller replays the
   // sources that the result omits, which also gives their errors. The tables of one database are at one cut, or all omitted.
-  Task<std::vector<CachedTable>> read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop);
+  // For `query`, see query_snapshots.h.
+  Task<std::vector<CachedTable>> read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop,
+                                      const sql::SelectRows* query = nullptr);
   // Offsets below which a later read with `ticket`, or a replay, has every record of `table`.
   Task<Result<StableRange>> stable_offsets(std::string table, uint64_t ticket, runtime::StopToken stop);
   // These two are described in table_cache.h. The first one does not wait.
