@@ -80,6 +80,7 @@ struct PlannerRules {
   bool handles_edge_cases = version >= 7;
   bool backdates_table_loads = version >= 7;  // alert/table_loads.h
   bool has_reader_views = version >= 7;       // binder/statement/reader_view.h
+  bool narrows_copies = version >= 7;         // of the views of other jobs; streams/view/needed_rows.h
 
   // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
   // release cannot load. No stored object depends on that rejection.

@@ -8,7 +8,6 @@
 #include "weir/alert/firing/timer_update.h"
 #include "weir/alert/input_conversion.h"
 #include "weir/engine/catalog/definitions.h"
-#include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/takeover/compare_plans.h"
 #include "weir/streams/takeover/step_values.h"
@@ -132,8 +131,8 @@ class ContinuationPlanner {
     const streams::ViewLayout& old = view != nullptr ? view->layouts.old : next;
     if (std::ranges::count(old_.views, old) == 0 || (view != nullptr && view->layouts.next != next))
       return cannot_continue("its inputs differ");
-    // Any other reader can later get retractions from a rebuilt view, even if that view is append-only.
-    const bool may_differ = !next_.is_alert() && (appends_records() || relies_on_history(*next_.plan(), name));
+    const bool has_whole_copy = !old_.narrows_copies || allows_edits_from_now_on(old_, old.name);
+    const bool may_differ = has_whole_copy && allows_edits_from_now_on(next_, name);
     ColumnOrigins same;
     for (size_t i = 0; i < next.schema->fields.size(); ++i) same.emplace_back(i);
     edit_.inputs.push_back({{old.name, name}, view != nullptr ? view_column_origins(*view) : same, may_differ});
@@ -146,12 +145,10 @@ class ContinuationPlanner {
   Result<void> check_difference(const std::string& name, const Takeover& view) const {
     if (!view.copy) return cannot_continue(fmt::format("the key of \"{}\" differs", name));
     const bool has_difference = view.result.changes_rows || view.result.changes_values;
-    if ((has_difference && relies_on_history(*next_.plan(), name)) || (view.result.changes_values && appends_records()))
+    if ((has_difference && relies_on_history(*next_.plan(), name)) || (view.result.changes_values && appends_records(next_)))
       return cannot_continue(fmt::format("the edit may change rows of \"{}\" that it takes for final", name));
     return {};
   }
-
-  bool appends_records() const { return sink_ != nullptr && !sink_->key && streams::properties_of(*sink_->plan).is_append_only; }
 
   streams::PlanEdit exact_edit() const {
     streams::PlanEdit exact = edit_;
@@ -200,7 +197,7 @@ class ContinuationPlanner {
     const bool has_same_columns = *old_.plan()->schema == *next_.plan()->schema;
     const bool is_same = has_same_columns && takeover.result.mapping.is_identity() && !takeover.result.recomputed;
     if (is_same && !takeover.may_retract_unchecked) return {};
-    if (!may_differ || !appends_records() || takeover.may_retract_unchecked) return cannot_continue("its result differs");
+    if (!may_differ || !appends_records(next_) || takeover.may_retract_unchecked) return cannot_continue("its result differs");
     // Unsent rows get the current schema when they leave the outbox.
     if (!has_same_columns && (sink_->connector != nullptr || sink_->encoder != nullptr))
       return cannot_continue("the columns of its target differ");

@@ -9,9 +9,11 @@
 #include "weir/connect/sink/sink_factory.h"
 #include "weir/engine/catalog/expiring_windows.h"
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/planner/key_condition.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/encode/row_encoder.h"
+#include "weir/streams/plan_cost.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -47,6 +49,22 @@ bool closes_by_lags_of(const PlanNode& plan, std::string_view view) {
       streams::properties_of(plan).watermark_column(plan.schema->fields.size() - 1) != nullptr)
     return true;
   return std::ranges::any_of(plan.inputs, [&](const streams::PlanPtr& input) { return closes_by_lags_of(*input, view); });
+}
+
+void add_steps_above_view(const PlanNode& step, std::string_view view, std::set<const PlanNode*>& steps) {
+  if (step.name == view) steps.insert(&step);  // the view is the whole plan
+  for (const streams::PlanPtr& input : step.inputs) {
+    if (input->name == view)
+      steps.insert(&step);
+    else
+      add_steps_above_view(*input, view, steps);
+  }
+}
+
+// The copy evaluates the condition a second time, on the shard.
+bool has_copyable_condition(const PlanNode& step) {
+  return step.kind == PlanNode::Kind::kMap && step.method == nullptr && step.condition != nullptr &&
+         !step.compares_json_by_value && sql::is_repeatable(*step.condition) && !streams::may_compute_long({&step.condition, 1});
 }
 
 std::string field_text(const columnar::Field& field) { return fmt::format("{}::{}", field.name, columnar::name_of(field.type)); }
@@ -169,24 +187,26 @@ std::string result_signature(const DataflowDefinition& dataflow) {
   return text;
 }
 
-void Definitions::add(const sql::Prepared& prepared) {
+void Definitions::add(const sql::Prepared& prepared, const sql::PlannerRules& rules) {
   if (const sql::ObjectPtr object = sql::object_of(prepared)) {
     for (const auto& topic : object->topics) add_source(topic->name, *topic);
   }
   if (const auto* const source = std::get_if<sql::CreateSource>(&prepared.what)) {
     add_source(source->object->name, source->source);
     if (streams::has_error_action(source->source, streams::ErrorPolicy::Action::kDeadLetter))
-      add_dataflow({source->object->name, streams::dead_letter_sink(source->source, source->object->dead_letter_topic)});
+      add_dataflow({source->object->name, streams::dead_letter_sink(source->source, source->object->dead_letter_topic)}, rules);
   } else if (const auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) {
     add_dataflow({.name = view->object->name,
                   .definition = view->view,
-                  .keeps_history = view->object->on_change == sql::OnChange::kKeepHistory});
+                  .keeps_history = view->object->on_change == sql::OnChange::kKeepHistory},
+                 rules);
   } else if (const auto* const made = std::get_if<sql::CreateAlert>(&prepared.what)) {
-    add_dataflow({made->object->name, alert_of(*made)});
+    add_dataflow({made->object->name, alert_of(*made)}, rules);
   } else if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what)) {
     add_dataflow({.name = sink->object->name,
                   .definition = sink->sink,
-                  .keeps_history = sink->object->on_change == sql::OnChange::kKeepHistory});
+                  .keeps_history = sink->object->on_change == sql::OnChange::kKeepHistory},
+                 rules);
   }
 }
 
@@ -195,7 +215,8 @@ void Definitions::add_source(const std::string& name, const streams::SourceDefin
   sources_.set(name, std::make_shared<const streams::SourceDefinition>(source));
 }
 
-void Definitions::add_dataflow(DataflowDefinition dataflow) {
+void Definitions::add_dataflow(DataflowDefinition dataflow, const sql::PlannerRules& rules) {
+  dataflow.narrows_copies = rules.narrows_copies;
   const auto shared = std::make_shared<const DataflowDefinition>(std::move(dataflow));
   dataflows_.set(shared->name, shared);
 }
@@ -275,6 +296,43 @@ bool relies_on_history(const PlanNode& plan, std::string_view view) {
   const streams::PlanProperties* const assumed = assumed_properties(plan, view);
   return assumed != nullptr && (assumed->is_append_only || !assumed->watermark_columns.empty() ||
                                 (assumed->has_column_lags && closes_by_lags_of(plan, view)));
+}
+
+bool appends_records(const DataflowDefinition& dataflow) {
+  const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition);
+  return sink != nullptr && !sink->key && streams::properties_of(*sink->plan).is_append_only;
+}
+
+// Any other reader can later get retractions from a rebuilt view, even if that view is append-only.
+bool allows_edits_from_now_on(const DataflowDefinition& reader, std::string_view view) {
+  return !reader.is_alert() && (appends_records(reader) || relies_on_history(*reader.plan(), view));
+}
+
+streams::NeededRows needed_rows_of(const streams::ViewLayout& view, const std::vector<DataflowDefinition>& dataflows) {
+  if (sql::is_system_view(view.name)) return {};  // it continues from the rows of its copies
+  streams::NeededRows needed;
+  std::set<size_t> columns(view.key.begin(), view.key.end());
+  bool needs_all_rows = false;
+  bool needs_all_columns = view.key.empty();
+  for (const DataflowDefinition& reader : dataflows) {
+    if (std::ranges::count(reader.views, view.name, &streams::ViewLayout::name) == 0) continue;
+    if (!reader.narrows_copies || allows_edits_from_now_on(reader, view.name)) return {};
+    for (const size_t column : streams::columns_read(*reader.plan(), view.name)) columns.insert(column);
+    // An edit can add an omitted column to the view's key, which retracts the rows of the copy.
+    needs_all_columns = needs_all_columns || relies_on_history(*reader.plan(), view.name);
+    std::set<const PlanNode*> steps;
+    add_steps_above_view(*reader.plan(), view.name, steps);
+    for (const PlanNode* const step : steps) {
+      needs_all_rows = needs_all_rows || !has_copyable_condition(*step);
+      needed.conditions.push_back(step->condition);
+      // Alerts and connectors store the input that has to wait.
+      needed.has_verbatim_reader = needed.has_verbatim_reader || reader.is_alert() || reader.connector() != nullptr ||
+                                   (step->kind != PlanNode::Kind::kMap && step->kind != PlanNode::Kind::kGroup);
+    }
+  }
+  if (needs_all_rows) needed.conditions.clear();
+  if (!needs_all_columns && columns.size() < view.schema->fields.size()) needed.columns.emplace(columns.begin(), columns.end());
+  return needed;
 }
 
 }  // namespace weir::engine

@@ -13,6 +13,7 @@
 #include "weir/streams/late/late_spec.h"
 #include "weir/streams/plan.h"
 #include "weir/streams/sink/sink_definition.h"
+#include "weir/streams/view/needed_rows.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::engine {
@@ -25,7 +26,8 @@ struct DataflowDefinition {
   std::vector<streams::ViewLayout> views = {};          // the views that the plan subscribes to, sorted by name
   streams::LateSpec late = {};
   std::vector<std::string> traced_readers = {};  // of a view with late routes: the dataflows that read it
-  bool keeps_history = false;  // on_change = 'keep_history': an edit leaves stored rows as they are, where it can
+  bool keeps_history = false;   // on_change = 'keep_history': an edit leaves stored rows as they are, where it can
+  bool narrows_copies = false;  // the planner rule of this name
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(definition); }
@@ -51,7 +53,7 @@ alert::Definition alert_of(const sql::CreateAlert& made);
 // The sources and dataflows that a list of statements defines. A copy takes constant time.
 class Definitions {
  public:
-  void add(const sql::Prepared& prepared);
+  void add(const sql::Prepared& prepared, const sql::PlannerRules& rules = {});
   void remove(std::string_view name);
 
   // False if no source that was ever added has a late topic.
@@ -68,7 +70,7 @@ class Definitions {
 
  private:
   void add_source(const std::string& name, const streams::SourceDefinition& source);
-  void add_dataflow(DataflowDefinition dataflow);
+  void add_dataflow(DataflowDefinition dataflow, const sql::PlannerRules& rules);
   const DataflowDefinition& dataflow(std::string_view name) const;
   streams::PlanPtr inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const;
 
@@ -81,5 +83,11 @@ class Definitions {
 const streams::PlanProperties* assumed_properties(const streams::PlanNode& plan, std::string_view view);
 // Whether `plan` assumes that `view` is append-only or in time order. The difference between two versions of a view is neither.
 bool relies_on_history(const streams::PlanNode& plan, std::string_view view);
+// Whether the dataflow is a sink without a key whose rows are never retracted.
+bool appends_records(const DataflowDefinition& dataflow);
+// Whether an edit of `reader` may apply to only the later changes of `view`. Its copy needs all rows, to tell which ones are new.
+bool allows_edits_from_now_on(const DataflowDefinition& reader, std::string_view view);
+// What a job with these dataflows stores of a view that another job maintains. No later reader of that copy needs more.
+streams::NeededRows needed_rows_of(const streams::ViewLayout& view, const std::vector<DataflowDefinition>& dataflows);
 
 }  // namespace weir::engine

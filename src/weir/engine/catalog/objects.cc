@@ -25,7 +25,7 @@ Result<void> plan_statement(const StoredStatement& statement, sql::Catalog& cata
   catalog.set_resolutions(nullptr);
   catalog.set_planner_version(sql::kPlannerVersion);
   if (!prepared) return fail(prepared.error());
-  for (const sql::Prepared& one : *prepared) definitions.add(one);
+  for (const sql::Prepared& one : *prepared) definitions.add(one, {.version = statement.planner});
   return {};
 }
 

@@ -69,7 +69,8 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
       }),
       tasks_(context.env.executor) {
   std::vector<std::unique_ptr<streams::Dataflow>> made;
-  for (const streams::ViewLayout& input : spec_.inputs) made.push_back(inputs_.add(input));
+  for (const streams::ViewLayout& input : spec_.inputs)
+    made.push_back(inputs_.add(input, needed_rows_of(input, spec_.dataflows)));
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
     streams::Dataflow* const added =
         made.emplace_back(make_dataflow(dataflow, spec_.sources, context.options, storage.dir)).get();

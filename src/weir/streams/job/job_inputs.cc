@@ -16,7 +16,7 @@ using runtime::Task;
 
 class JobInputs::Input final : public Dataflow, private ViewObserver, private JobListener {
  public:
-  Input(JobInputs& inputs, ViewLayout layout) : inputs_(inputs), copy_(std::move(layout)) {}
+  Input(JobInputs& inputs, ViewLayout layout, NeededRows needed) : inputs_(inputs), copy_(std::move(layout), std::move(needed)) {}
   ~Input() override { subscribe({}); }
 
   View* view() const { return upstream_.view; }
@@ -99,6 +99,10 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   std::vector<Table*> tables() override { return {&copy_.table()}; }
   std::vector<Table*> spillable_tables() override { return tables(); }
   size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_ + versions_.bytes(); }
+  std::vector<StepStatistics> statistics() const override {
+    const Table& rows = copy_.table();
+    return {{.state_rows = rows.size(), .memory_bytes = rows.bytes() + pending_bytes(), .spilled_bytes = rows.spilled_bytes()}};
+  }
   void limit_buffers(size_t bytes) override {
     buffer_bytes_ = bytes;
     copy_.set_limit(2 * bytes);
@@ -177,8 +181,8 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   const std::vector<std::string> no_inputs_;
 };
 
-std::unique_ptr<Dataflow> JobInputs::add(ViewLayout layout) {
-  auto input = std::make_unique<Input>(*this, std::move(layout));
+std::unique_ptr<Dataflow> JobInputs::add(ViewLayout layout, NeededRows needed) {
+  auto input = std::make_unique<Input>(*this, std::move(layout), std::move(needed));
   inputs_.push_back(input.get());
   return input;
 }

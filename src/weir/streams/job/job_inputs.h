@@ -1,4 +1,4 @@
-// The views of other jobs that a job subscribes to. For each view, an input dataflow stores a local copy of its rows. In each
+// The views of other jobs that a job subscribes to. For each view, an input dataflow stores a copy of the needed rows. In each
 // epoch that dataflow emits the difference between its copy and the view.
 //
 // Owner: the object that owns the job. The job owns the input dataflows. All jobs involved are on one shard.
@@ -21,6 +21,7 @@
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/job/input/view_versions.h"
+#include "weir/streams/view/needed_rows.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {
@@ -48,7 +49,7 @@ class JobInputs {
   JobInputs& operator=(const JobInputs&) = delete;
 
   // Returns the dataflow for the next input. It must precede its readers in the job, and be destroyed before this object.
-  std::unique_ptr<Dataflow> add(ViewLayout layout);
+  std::unique_ptr<Dataflow> add(ViewLayout layout, NeededRows needed = {});
   bool is_empty() const { return inputs_.empty(); }
 
   // Subscribes to a view, unless its layout differs from that of the input.

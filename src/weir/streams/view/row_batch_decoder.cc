@@ -74,4 +74,12 @@ columnar::Batch RowBatchDecoder::decode(std::span<std::string_view> rows,
   return batch;
 }
 
+void RowBatchDecoder::append_columns(std::string& bytes, std::string_view row, std::span<const size_t> columns) const {
+  for (size_t i = 0; i < schema_->fields.size(); ++i) {
+    const char* const cell = row.data();
+    take_stored_cell(row, fixed_width(schema_->fields[i].type.kind));
+    std::ranges::binary_search(columns, i) ? bytes.append(cell, row.data()) : bytes.append(1, columnar::kNullCell);
+  }
+}
+
 }  // namespace weir::streams

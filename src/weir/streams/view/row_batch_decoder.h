@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -16,6 +17,8 @@ class RowBatchDecoder {
 
   // `rows` are valid, and are overwritten. `columns` are ascending, or nullopt for all; the others are NULL in the result.
   columnar::Batch decode(std::span<std::string_view> rows, const std::optional<std::vector<size_t>>& columns) const;
+  // Appends `row` with NULL in all columns but `columns`, which are ascending.
+  void append_columns(std::string& bytes, std::string_view row, std::span<const size_t> columns) const;
 
  private:
   columnar::SchemaPtr schema_;

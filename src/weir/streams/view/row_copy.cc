@@ -1,16 +1,24 @@
 #include "weir/streams/view/row_copy.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
 
 namespace weir::streams {
 
-RowCopy::RowCopy(ViewLayout layout)
-    : format_(std::move(layout)), rows_("rows", Table::Order::kHashed), builder_(format_.layout().schema) {}
+RowCopy::RowCopy(ViewLayout layout, NeededRows needed)
+    : format_(std::move(layout)),
+      needed_(std::move(needed)),
+      decoder_(format_.layout().schema),
+      rows_("rows", Table::Order::kHashed),
+      builder_(format_.layout().schema) {
+  WEIR_ASSERT(!needed_.columns || !format_.is_counted(), format_.layout().name);
+}
 
 void RowCopy::mark_all_dirty() {
   next_range_ = 0;
@@ -45,6 +53,7 @@ void RowCopy::compare_range(const Table& view) {
     update(key, row);
     return true;
   });
+  apply_queued();
   if (dirty_bytes_ > kDirtyBytesMax || dirty_row_bytes_ > step_bytes_max_ / 8) compare_dirty(view);
 }
 
@@ -58,14 +67,61 @@ void RowCopy::compare_dirty(const Table& view) {
       update(key, view.peek(key, buffer));
     }
   }
+  apply_queued();
   dirty_bytes_ = dirty_row_bytes_ = 0;
 }
 
 void RowCopy::update(std::string_view key, std::optional<std::string_view> row) {
+  if (needed_.conditions.empty()) return apply(key, row, true);
+  queued_.add(key, row.value_or(""));
+  if (queued_.is_full()) apply_queued();
+}
+
+std::vector<uint32_t> RowCopy::needed_rows(const Batch& rows) const {
+  std::vector<uint32_t> needed;
+  columnar::RowErrors errors;
+  for (const columnar::ExpressionPtr& condition : needed_.conditions)
+    std::ranges::copy(rows_where_true(*condition->evaluate(rows, nullptr, errors), nullptr), std::back_inserter(needed));
+  for (const columnar::RowError& error : errors) needed.push_back(error.row);  // the reader counts it
+  std::ranges::sort(needed);
+  needed.erase(std::ranges::unique(needed).begin(), needed.end());
+  return needed;
+}
+
+void RowCopy::apply_queued() {
+  const EntryChunk queued = std::exchange(queued_, {});
+  std::vector<std::string_view> values;
+  for (size_t i = 0; i < queued.keys.size(); ++i) {
+    if (!queued.values[i].empty()) values.push_back(format_.row_of(queued.keys[i], queued.values[i]).values);
+  }
+  const auto needed = values.empty() ? std::vector<uint32_t>() : needed_rows(decoder_.decode(values, needed_.columns));
+  for (uint32_t i = 0, decoded = 0; i < queued.keys.size(); ++i) {
+    if (queued.values[i].empty())
+      apply(queued.keys[i], std::nullopt, false);
+    else
+      apply(queued.keys[i], queued.values[i], std::ranges::binary_search(needed, decoded++));
+  }
+}
+
+std::string_view RowCopy::needed_columns(std::string_view row, std::string& buffer) const {
+  if (!needed_.columns) return row;
+  decoder_.append_columns(buffer, row, *needed_.columns);
+  return buffer;
+}
+
+void RowCopy::apply(std::string_view key, std::optional<std::string_view> row, bool is_needed) {
   // A comparison visits every row in one epoch, so spilled rows that are unchanged must stay on disk.
   std::string buffer;
   const std::optional<std::string_view> stored = rows_.peek(key, buffer);
+  // One row stays even if it is not needed, because an empty copy counts as one that was never filled.
+  if (!is_needed && rows_.size() > (stored ? 1 : 0)) row.reset();
+  std::string narrowed;
+  if (row) row = needed_columns(*row, narrowed);
   if (stored == row) return;
+  if (std::string old; stored && row && needed_columns(*stored, old) == *row) {
+    if (!needed_.has_verbatim_reader) rows_.put(key, *row);
+    return;
+  }
   const StoredRow before = stored ? format_.row_of(key, *stored) : StoredRow();
   const StoredRow after = row ? format_.row_of(key, *row) : StoredRow();
   if (before.values == after.values) {
@@ -89,11 +145,18 @@ void RowCopy::emit(std::string_view row, int64_t weight) {
 
 void RowCopy::finish_batch() {
   if (builder_.rows() == 0) return;
-  changes_.push_back(builder_.finish());
-  change_bytes_ += memory_bytes(changes_.back());
+  Batch batch = builder_.finish();
+  if (!needed_.conditions.empty()) {
+    const std::vector<uint32_t> needed = needed_rows(batch);
+    if (needed.empty()) return;
+    if (needed.size() < batch.rows) batch = pick(batch, needed);
+  }
+  change_bytes_ += memory_bytes(batch);
+  changes_.push_back(std::move(batch));
 }
 
 std::vector<Batch> RowCopy::take_changes() {
+  apply_queued();
   finish_batch();
   change_bytes_ = 0;
   return std::exchange(changes_, {});

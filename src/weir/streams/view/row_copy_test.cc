@@ -66,6 +66,38 @@ TEST(RowCopy, follows_a_view_that_changes_during_the_comparison) {
   }
 }
 
+// Property: a whole copy, as a split or an earlier release leaves it, is reduced without a change for its readers, and a reader
+// that stores its input later gets the retraction that it expects. Fails if an omitted row or column counts as a change.
+TEST(RowCopy, reduces_a_whole_copy_without_changes) {
+  const columnar::Type text{columnar::TypeKind::kText};
+  const ViewLayout layout{"view", std::make_shared<const columnar::Schema>(columnar::Schema{{{"k", text}, {"v", text}}}), {0}};
+  const auto row_of = [&](const std::string& key, int64_t weight) {
+    columnar::BatchBuilder builder(layout.schema);
+    builder.column(0).add_value({text, key});
+    builder.column(1).add_value({text, std::string(100, 'v')});
+    builder.end_row(weight);
+    return std::vector{builder.finish()};
+  };
+  const columnar::ExpressionPtr is_low =
+      *columnar::make_call("<", {columnar::make_column(0, text, "k"), columnar::make_literal({text, std::string("110")})});
+  for (const bool is_verbatim : {false, true}) {
+    PublishedRows view(layout);
+    for (int key = 100; key < 200; ++key) view.apply(row_of(std::to_string(key), 1));
+    RowCopy copy(layout, {{is_low}, std::vector<size_t>{0}, is_verbatim});
+    view.table().take_changes([&](auto key, auto row) { copy.table().rows().restore(key, row); });
+    while (copy.needs_comparison()) copy.compare_range(view.table());
+    EXPECT_TRUE(copy.take_changes().empty());
+    EXPECT_EQ(copy.table().size(), 10U);
+    view.apply(row_of("105", -1));
+    copy.mark_dirty(row_of("105", -1));
+    copy.compare_dirty(view.table());
+    const std::vector<Batch> changes = copy.take_changes();
+    ASSERT_EQ(changes.size(), 1U);
+    EXPECT_EQ(changes[0].weight(0), -1);
+    EXPECT_NE(changes[0].columns[1]->is_null(0), is_verbatim);
+  }
+}
+
 constexpr int64_t kSpilledViewRows = 3000;
 
 ViewLayout spilled_view_layout() {
