@@ -134,6 +134,23 @@ std::string AlertDataflow::plan_text() const {
 
 std::vector<streams::Table*> AlertDataflow::tables() {
   std::vector<streams::Table*> all = graph_.tables();
+  all.insert(all.end(), own_tables_.begin(), own_tables_.end());
+  return all;
+}
+
+std::vector<streams::StepStatistics> AlertDataflow::statistics() const {
+  std::vector<streams::StepStatistics> steps = graph_.statistics();
+  streams::StepStatistics& own = steps.emplace_back();
+  for (const streams::Table* const table : own_tables_) {
+    own.state_rows += table->size();
+    own.memory_bytes += table->bytes();
+    own.spilled_bytes += table->spilled_bytes();
+  }
+  return steps;
+}
+
+std::vector<streams::Table*> AlertDataflow::list_own_tables() {
+  std::vector<streams::Table*> all;
   const auto add = [&](const std::vector<streams::Table*>& some) { std::ranges::copy(some, std::back_inserter(all)); };
   add({&metadata_, &rows_.table(), &evidence_.table().table(0), &evidence_.table().table(1)});
   add(tracker_.tables());

@@ -112,7 +112,8 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   bool needs_epoch(TimestampUs now) const override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
   streams::Graph* graph() override { return &graph_; }
-  std::vector<streams::StepStatistics> statistics() const override { return graph_.statistics(); }
+  // The steps of the plan, then the tables of the alert itself.
+  std::vector<streams::StepStatistics> statistics() const override;
 
  private:
   // The steps of an epoch. Those from kBegin to kTimers are repeated for each tick.
@@ -142,6 +143,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
   bool follows_wall_clock() const { return !has_event_time_ || loads_.follows_wall_clock(); }
   void set_input_times(TimestampUs now);
+  std::vector<streams::Table*> list_own_tables();
   void hold_epoch(const streams::Frontier& at);
   void begin_epoch(const streams::Frontier& at);
   void plan_ticks(const streams::Frontier& at);
@@ -193,6 +195,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   Notifier notifier_;
   PeriodStore periods_{definition_, has_event_time_, tracker_, firings_, metadata_};
   TimerUpdate timer_update_{definition_, metadata_, tracker_, firings_};
+  const std::vector<streams::Table*> own_tables_ = list_own_tables();  // those outside the graph
   const std::vector<streams::Batch> no_changes_;
 
   std::deque<TickAhead> ahead_;

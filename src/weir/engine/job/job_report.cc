@@ -7,11 +7,36 @@
 #include "weir/base/reader.h"
 #include "weir/base/writer.h"
 #include "weir/engine/job/running_job.h"
+#include "weir/sql/planner/explain_format.h"
 
 namespace weir::engine {
 namespace {
 
 constexpr size_t kReportBytesMax = 900 << 10;
+
+// The copy of a view counts under the first step that reads it. Its readers have equal shares of its size.
+std::vector<streams::StepStatistics> statistics_with_copies(const RunningJob& job, std::string_view name) {
+  std::vector<streams::StepStatistics> steps = job.statistics(name);
+  const std::vector<DataflowDefinition>& dataflows = job.spec().dataflows;
+  const auto dataflow =
+      job.spec().inputs.empty() ? dataflows.end() : std::ranges::find(dataflows, name, &DataflowDefinition::name);
+  if (dataflow == dataflows.end()) return steps;
+  const sql::ExplainLines plan = sql::explain_lines(*dataflow->plan());
+  for (const streams::ViewLayout& view : job.spec().inputs) {
+    const auto leaf = std::ranges::find(plan.lines, view.name, [](const sql::ExplainLine& line) { return line.step->name; });
+    if (leaf == plan.lines.end() || leaf->statistics >= steps.size()) continue;
+    const auto readers = static_cast<uint64_t>(std::ranges::count_if(dataflows, [&](const DataflowDefinition& one) {
+      return std::ranges::count(one.views, view.name, &streams::ViewLayout::name) > 0;
+    }));
+    streams::StepStatistics& step = steps[leaf->statistics];
+    for (const streams::StepStatistics& copy : job.statistics(view.name)) {
+      step.state_rows += copy.state_rows;
+      step.memory_bytes += copy.memory_bytes / readers;
+      step.spilled_bytes += copy.spilled_bytes / readers;
+    }
+  }
+  return steps;
+}
 
 // Writes or reads fields, so that one function describes a structure for both directions. A field that the input lacks keeps its
 // value.
@@ -165,7 +190,7 @@ ObjectReport report_of(const RunningJob& job, std::string_view name) {
                       .failure_mentions_pause = job.reason_mentions_pause(name),
                       .has_caught_up = job.has_caught_up(name),
                       .connector = job.connector_sink_status(name)};
-  if (job.is_open()) report.statistics = job.statistics(name);
+  if (job.is_open()) report.statistics = statistics_with_copies(job, name);
   if (job.is_open()) report.edit_offsets = job.job().dataflow_status(name).edit_offsets;
   if (const streams::View* const view = job.view(name)) {
     report.rows = view->rows();

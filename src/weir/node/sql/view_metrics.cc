@@ -98,6 +98,8 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
   add_family(text, objects, "weir_view_state_bytes", "gauge",
              "Memory used by the object's state, which is shared with the other views of the same SQL file.",
              [](const Status& object) -> Value { return object.job.state_bytes; });
+  add_family(text, objects, "weir_view_memory_bytes", "gauge", "Memory that the view, alert or sink itself holds.",
+             [](const Status& object) -> Value { return object.flow.memory_bytes < 0 ? Value() : object.flow.memory_bytes; });
   add_family(text, objects, "weir_view_spilled_bytes", "gauge",
              "Disk space used by the object's spilled state, which is shared with the other views of the same SQL file.",
              [](const Status& object) -> Value { return object.job.spilled_bytes; });

@@ -160,7 +160,7 @@ StepStatistics View::State::row_statistics() {
   return {.input_rows = applied_rows,
           .output_rows = applied_rows,
           .state_rows = rows,
-          .memory_bytes = published.bytes(),
+          .memory_bytes = published.bytes() + publication.bytes(),
           .spilled_bytes = published.table().spilled_bytes() + published.indexes().table().spilled_bytes()};
 }
 
