@@ -22,6 +22,18 @@ using columnar::SchemaPtr;
 
 struct TableStart;  // source/table_start.h
 
+// Records that a scan omits, if the topic has this ID.
+struct SkippedOffsets {
+  struct Range {
+    int64_t begin = 0;
+    int64_t end = 0;  // exclusive
+    bool operator==(const Range&) const = default;
+  };
+  Uuid topic = {};
+  std::vector<std::vector<Range>> partitions = {};  // by index; ascending and disjoint
+  bool operator==(const SkippedOffsets&) const = default;
+};
+
 // The records of a topic that a query needs; by default all. The scan may return more.
 struct ScanRange {
   std::optional<int64_t> partition;
@@ -31,6 +43,8 @@ struct ScanRange {
   bool stops_at_log_end = false;    // stop at the current end offsets; fetches do not wait for new records
   bool starts_at_log_end = false;   // start at the end offsets that the partitions have when reading first begins
   std::shared_ptr<const TableStart> table_start = {};
+  SkippedOffsets skipped = {};
+  bool operator==(const ScanRange&) const = default;
 };
 
 struct RecordFormat;    // record_format.h
@@ -71,6 +85,9 @@ struct SourceDefinition {
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;
 enum class HiddenColumn : uint8_t { kKey, kPartition, kOffset, kTimestamp, kHeaders };
+inline size_t hidden_column(const columnar::Schema& source, HiddenColumn column) {
+  return source.fields.size() - kHiddenColumns + static_cast<size_t>(column);
+}
 // Returns `declared` followed by the hidden columns.
 SchemaPtr source_schema(std::vector<columnar::Field> declared);
 

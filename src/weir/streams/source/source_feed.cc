@@ -22,9 +22,7 @@ SourceFeed::SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition
     const SourceDefinition& source = sources[read.source];
     const auto same = std::ranges::find_if(topics_, [&](const std::unique_ptr<Topic>& topic) {
       const SourceDefinition& other = sources[topic->sources.front()];
-      return other.topic == source.topic && other.checkpoint_topic == source.checkpoint_topic &&
-             other.range.table_start == source.range.table_start && other.range.since_ms == source.range.since_ms &&
-             other.range.starts_at_log_end == source.range.starts_at_log_end;
+      return other.topic == source.topic && other.checkpoint_topic == source.checkpoint_topic && other.range == source.range;
     });
     Topic& topic = same != topics_.end() ? **same : *topics_.emplace_back(std::make_unique<Topic>());
     if (topic.sources.empty()) {

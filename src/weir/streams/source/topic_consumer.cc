@@ -150,6 +150,10 @@ void TopicConsumer::assign(PartitionIndex partition, PartitionState& state) {
     state.position.next = Offset(0);
     state.has_fixed_position = true;
   }
+  // A fetch at the end of the log would wait, so the scan starts at the last skipped offset.
+  if (const Offset first = next_wanted(partition, Offset(0));
+      start.kind == Start::Kind::kBeginning && first > Offset(0) && !state.ignores_range_start)
+    start = {Start::Kind::kOffset, first.value() - 1, kNoLeaderEpoch, scan_.id};
   if (state.position.next != kNoOffset)
     start = {Start::Kind::kOffset, state.position.next.value(), state.position.epoch, scan_.id};
   consumer_.assign(scan_.topic, partition, start);
@@ -170,8 +174,34 @@ Task<Result<std::optional<RecordSlice>>> TopicConsumer::next(size_t records_max,
     if (!*polled) continue;
     trim_to_range(**polled);
     returned_ = 0;
-    if (!(*polled)->records.empty()) batch_ = std::make_shared<client::ConsumedBatch>(std::move(**polled));
+    const PartitionIndex partition = (*polled)->partition;
+    if (!scan_.range.skipped.partitions.empty())
+      std::erase_if((*polled)->records,
+                    [&](const record::Record& one) { return next_wanted(partition, one.offset) > one.offset; });
+    if ((*polled)->records.empty())
+      skip_ahead(partition);
+    else
+      batch_ = std::make_shared<client::ConsumedBatch>(std::move(**polled));
   }
+}
+
+Offset TopicConsumer::next_wanted(PartitionIndex partition, Offset offset) const {
+  const SkippedOffsets& skipped = scan_.range.skipped;
+  if (skipped.topic != scan_.id || partition.value() >= std::ssize(skipped.partitions)) return offset;
+  const std::vector<SkippedOffsets::Range>& ranges = skipped.partitions[static_cast<size_t>(partition.value())];
+  const auto range = std::ranges::upper_bound(ranges, offset.value(), {}, &SkippedOffsets::Range::end);
+  return range != ranges.end() && range->begin <= offset.value() ? Offset(range->end) : offset;
+}
+
+// Reading through a short range is cheaper than discarding what has been fetched.
+void TopicConsumer::skip_ahead(PartitionIndex partition) {
+  constexpr int64_t kSeekOffsetsMin = 8192;
+  const std::optional<Offset> at = consumer_.position(scan_.topic, partition);
+  if (!at || next_wanted(partition, *at) - *at < kSeekOffsetsMin) return;
+  PartitionState& state = partitions_.at(partition);
+  state.position = {next_wanted(partition, *at), kNoLeaderEpoch};
+  state.has_fixed_position = true;
+  assign(partition, state);
 }
 
 // A response that reports a diverging log has an end offset too. Its error surfaces when the partition's turn comes.
@@ -227,7 +257,7 @@ void TopicConsumer::on_partition_error(const Error& error) {
   // If nothing was read yet, the log start offset has moved: start again from there. All other errors are transient.
   if (error.code() == ErrorCode::kOffsetOutOfRange) {
     state.position = {};
-    state.ignores_range_start = true;
+    if (!std::exchange(state.ignores_range_start, true)) return assign(partition, state);
   } else {
     state.transient_error = error;
   }

@@ -37,7 +37,7 @@ struct TopicScan {
 
   bool reads_all_records() const {
     return !range.partition && !range.offset && !range.end && !range.since_ms && !range.stops_at_log_end &&
-           !range.starts_at_log_end;
+           !range.starts_at_log_end && range.skipped.partitions.empty();
   }
 };
 
@@ -96,6 +96,9 @@ class TopicConsumer {
   void assign(PartitionIndex partition, PartitionState& state);
   PartitionState& state(PartitionIndex partition);
   void trim_to_range(client::ConsumedBatch& batch);
+  // The end of the skipped range that contains `offset`, or `offset` if there is none.
+  Offset next_wanted(PartitionIndex partition, Offset offset) const;
+  void skip_ahead(PartitionIndex partition);
   RecordSlice next_slice(size_t records_max);
   void validate(bool has_polled_all);
   void on_partition_error(const Error& error);
