@@ -165,6 +165,22 @@ class RecordSearchTest(unittest.TestCase):
             self.assertCountEqual([record["value"] for record in page["records"]], [v for v in values[::7] if "x" not in v])
             self.assertEqual((page["searched"], page["skipped"]), (1500, 15))
 
+    # Fails if a condition on the position or the time does not limit the scan, or hides a record that is out of order.
+    def test_ranges(self):
+        self.node.create_topic("ranges", 2)
+        times = [*range(1, 99), 7, 100]
+        produce(self.node, "ranges", [{"value": "{}", "partition": p, "timestamp": t * 1000} for p in (0, 1) for t in times])
+        for where, found, searched in [
+            ("_timestamp >= to_timestamp(98)", 4, 6),
+            ("_partition = 1 AND (_offset = 5 OR _offset = 7)", 2, 3),
+            ("_offset > 500", 0, 0),
+            ("NOT _offset > 0", 2, 200),
+            ("_offset = 5 OR _value = 'x'", 2, 200),
+        ]:
+            for start in ({}, {"offset": 0}):
+                page = search(self.node, "ranges", where=where, limit=1, **start)
+                self.assertEqual((len(page["records"]), page["searched"]), (found, searched), where)
+
     # Fails if a record has the outcome of another transaction, or an open transaction hides records.
     def test_transactions(self):
         def states(**parameters):

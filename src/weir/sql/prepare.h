@@ -170,8 +170,7 @@ struct SelectRows {
   bool is_ordered = false;        // has ORDER BY; otherwise LIMIT may return any rows
   std::optional<uint64_t> limit;  // nullopt for all rows
   uint64_t offset = 0;
-  streams::ScanRange scan_range = {};  // the range to scan, if the query reads a topic
-  columnar::TimestampUs now = 0;       // the time of the request
+  columnar::TimestampUs now = 0;  // the time of the request
   // BACKTEST ALERT: the only input of the plan is the report of this backtest.
   std::shared_ptr<const Backtest> backtest = {};
 };

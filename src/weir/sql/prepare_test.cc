@@ -151,28 +151,6 @@ TEST(SqlQueries, records_are_in_offset_order) {
   EXPECT_EQ(order_of("SELECT count(*) FROM events"), "");
 }
 
-// Property: the scan skips only records that WHERE excludes. Fails if a bound is taken from one side of OR, or is rounded past
-// matching rows.
-TEST(SqlQueries, conditions_limit_the_scan_range) {
-  Catalog catalog;
-  ASSERT_TRUE(prepare("CREATE SOURCE events (a int) WITH (topic = 'e', format = 'json')", catalog));
-  const auto part_of = [&](std::string_view where) {
-    constexpr columnar::TimestampUs kNow = 1'700'000'000'000'000;
-    const auto prepared = prepare("SELECT a FROM events WHERE " + std::string(where), catalog, nullptr, kNow);
-    EXPECT_TRUE(prepared) << prepared.error().message();
-    const streams::ScanRange& part = std::get<SelectRows>(prepared->front().what).scan_range;
-    const auto shown = [](const std::optional<int64_t>& value) { return value ? std::to_string(*value) : "-"; };
-    return shown(part.partition) + " " + shown(part.offset) + ".." + shown(part.end) + " " + shown(part.since_ms);
-  };
-  EXPECT_EQ(part_of("_partition = 3 AND _offset >= 100 AND a > 1"), "3 100..- -");
-  EXPECT_EQ(part_of("100 < _offset AND _offset BETWEEN 50 AND 200"), "- 100..201 -");
-  EXPECT_EQ(part_of("_timestamp > now() - INTERVAL '1 minute'"), "- -..- 1699999940000");
-  EXPECT_EQ(part_of("_timestamp >= '1970-01-01 00:00:01.5Z' AND _timestamp < now()"), "- -..- 1500");
-  EXPECT_EQ(part_of("_offset = 7 AND 9 > _offset"), "- 7..8 -");
-  EXPECT_EQ(part_of("_partition = 3 OR _offset > 7"), "- -..- -");
-  EXPECT_EQ(part_of("_offset > 10.5 AND _offset > a AND NOT _partition = 1 AND _offset <= 9"), "- -..10 -");
-}
-
 // Property: the topics of a text are found without a catalog. Fails if a topic in a subquery is missed.
 TEST(SqlQueries, outline_finds_topics_without_a_catalog) {
   const Outline inner = outline_of("WITH a AS (SELECT * FROM topics.shop.events) SELECT * FROM a, topics.\"My-topic\"");

@@ -17,8 +17,6 @@
 namespace weir::console {
 namespace {
 
-constexpr TimestampMs kSearchedTimeMax = 9'000'000'000'000'000;  // near the end of timestamptz
-
 std::string json_characters(std::string_view json) {
   std::string text;
   columnar::append_json_characters(text, json);

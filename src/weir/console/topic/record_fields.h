@@ -12,6 +12,8 @@
 
 namespace weir::console {
 
+inline constexpr TimestampMs kSearchedTimeMax = 9'000'000'000'000'000;  // near the end of timestamptz; later ones are infinity
+
 struct FieldValue {
   enum class Kind : uint8_t { kNull, kBoolean, kInteger, kNumber, kFloat, kString, kTimeString, kTimestamp, kObject, kArray };
   Kind kind = Kind::kNull;

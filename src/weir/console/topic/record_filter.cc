@@ -5,6 +5,7 @@
 #include "weir/base/work_scope.h"
 #include "weir/sql/binder/expression/scope.h"
 #include "weir/sql/parser/grammar.h"
+#include "weir/sql/planner/scan_range.h"
 
 namespace weir::console {
 namespace {
@@ -24,17 +25,25 @@ Result<void> RecordFilter::prepare() {
   state.is_stored_query = false;
   WEIR_TRY(condition_, sql::parse_expression(in, state));
   if (in.peek().kind != sql::TokenKind::kEnd) return in.unexpected("AND, OR or the end of the condition");
-  return add_predicates(*condition_);
+  const columnar::SchemaPtr source = streams::source_schema({});
+  WEIR_TRY(const sql::KeyCondition condition, add_predicates(*condition_, *source));
+  range_ = scan_range_of(condition, *source);
+  return {};
 }
 
-Result<void> RecordFilter::add_predicates(sql::Expr& expr) {
+Result<sql::KeyCondition> RecordFilter::add_predicates(sql::Expr& expr, const columnar::Schema& source) {
   if (expr.kind == sql::Expr::Kind::kAnd || expr.kind == sql::Expr::Kind::kOr || expr.kind == sql::Expr::Kind::kNot) {
-    for (const sql::ExprPtr& operand : expr.operands) WEIR_CHECK(add_predicates(*operand));
-    return {};
+    sql::KeyCondition all{.kind =
+                              expr.kind == sql::Expr::Kind::kOr ? sql::KeyCondition::Kind::kOr : sql::KeyCondition::Kind::kAnd};
+    for (const sql::ExprPtr& operand : expr.operands) {
+      WEIR_TRY(all.operands.emplace_back(), add_predicates(*operand, source));
+    }
+    return expr.kind == sql::Expr::Kind::kNot ? sql::KeyCondition() : std::move(all);
   }
   RecordPredicate& predicate = predicates_.try_emplace(&expr, source_, expr).first->second;
   missing_.insert(missing_.end(), predicate.fields().begin(), predicate.fields().end());
-  return predicate.check();
+  WEIR_CHECK(predicate.check());
+  return predicate.key_condition(source);
 }
 
 // An operand that fails does not matter if another one decides the result.

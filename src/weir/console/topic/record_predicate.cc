@@ -61,8 +61,8 @@ class RecordBindContext final : public sql::BindContext {
   using Expression = Result<columnar::ExpressionPtr>;
 
   // A field is passed as text and cast to its type, unless the text form of that type is another one.
-  void add_field(FieldValue::Kind kind, columnar::Type type) {
-    const bool is_direct = type.kind == columnar::TypeKind::kArray || type.kind == columnar::TypeKind::kBytea;
+  void add_field(FieldValue::Kind kind, columnar::Type type, bool has_typed_input) {
+    const bool is_direct = has_typed_input || type.kind == columnar::TypeKind::kArray || type.kind == columnar::TypeKind::kBytea;
     const size_t index = input_.fields.size();
     input_.fields.push_back({std::to_string(index), is_direct ? type : columnar::Type{columnar::TypeKind::kText}});
     const columnar::Field& field = input_.fields.back();
@@ -162,7 +162,7 @@ void RecordPredicate::number_fields(sql::Expr& expr, const std::optional<std::st
 }
 
 // Tries combinations of types until one is valid. The error is that of the preferred types.
-Result<RecordPredicate::Bound> RecordPredicate::bind(const Kinds& kinds) const {
+Result<RecordPredicate::Bound> RecordPredicate::bind(const Kinds& kinds, bool has_typed_input) const {
   sql::SourceText text = text_;
   sql::PlanningBudget budget(text.all().size());
   budget.begin_statement(text.all().size());
@@ -179,10 +179,11 @@ Result<RecordPredicate::Bound> RecordPredicate::bind(const Kinds& kinds) const {
       const std::vector<columnar::Type> types = types_of_field(kind);
       // Only strings and NULLs change their types together: the second type of a number would reject a fraction.
       const size_t uniform = kind == FieldValue::Kind::kString || kind == FieldValue::Kind::kNull ? attempt : 0;
-      context.add_field(kind, types[attempt < kUniformTypings ? uniform : combination % types.size()]);
+      context.add_field(kind, types[attempt < kUniformTypings ? uniform : combination % types.size()], has_typed_input);
       combination /= types.size();
     }
     if (combination > 0) break;
+    if (has_typed_input && attempt > 0) break;
     const auto bound = sql::Binder(text, scope, "WHERE", nullptr, &context).conditions(expr_);
     if (bound) {
       WEIR_TRY(columnar::ExpressionPtr all, bound->size() == 1 ? bound->front() : columnar::make_call("and", *bound));
@@ -206,6 +207,16 @@ Result<void> RecordPredicate::check() {
                                                                          : FieldValue::Kind::kNull);
   if (const Result<Bound>& bound = bound_for(kinds); !bound) return fail(bound.error());
   return {};
+}
+
+sql::KeyCondition RecordPredicate::key_condition(const columnar::Schema& source) const {
+  if (fields_.size() != 1 || fields_.front().path.size() != 1) return {};
+  const std::string& name = fields_.front().path.front();
+  if (name != "_partition" && name != "_offset" && name != "_timestamp") return {};
+  const Result<Bound> bound = bind({name == "_timestamp" ? FieldValue::Kind::kTimestamp : FieldValue::Kind::kInteger}, true);
+  const auto column = static_cast<size_t>(std::ranges::find(source.fields, name, &columnar::Field::name) - source.fields.begin());
+  const auto column_for = [&](size_t) { return std::optional(sql::KeyColumn{column}); };
+  return bound ? with_key_columns(sql::key_condition_of(bound->expression), column_for) : sql::KeyCondition();
 }
 
 Result<std::optional<bool>> RecordPredicate::evaluate(RecordFields& record) {

@@ -12,6 +12,7 @@
 #include "weir/columnar/expression/expression.h"
 #include "weir/console/topic/record_fields.h"
 #include "weir/sql/parser/syntax.h"
+#include "weir/sql/planner/key_condition.h"
 
 namespace weir::console {
 
@@ -29,6 +30,8 @@ class RecordPredicate {
   const std::vector<FieldReference>& fields() const { return fields_; }
   // Fails if the predicate is invalid for fields of any type.
   Result<void> check();
+  // Its comparisons of the partition, the offset and the timestamp, as columns of `source`.
+  sql::KeyCondition key_condition(const columnar::Schema& source) const;
   // Nullopt is NULL. With repeated headers, it is true if it is true for any of their values.
   Result<std::optional<bool>> evaluate(RecordFields& record);
 
@@ -41,7 +44,7 @@ class RecordPredicate {
 
   void number_fields(sql::Expr& expr, const std::optional<std::string>& header = {});
   Result<std::optional<bool>> evaluate_with(const std::vector<const FieldValue*>& values);
-  Result<Bound> bind(const Kinds& kinds) const;
+  Result<Bound> bind(const Kinds& kinds, bool has_typed_input = false) const;
   const Result<Bound>& bound_for(const Kinds& kinds);
 
   const sql::SourceText& text_;

@@ -353,6 +353,16 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     if (!prepared) co_return sql_error(prepared.error());
     scan.filter = &filter;
   }
+  const streams::ScanRange& range = filter.range();
+  Result<PartitionOffsets> starts;
+  if (range.since_ms) starts = co_await offsets_at(name, std::min(*range.since_ms, kSearchedTimeMax), &*found);
+  if (!starts) co_return http::json_error(starts.error());
+  for (auto& [partition, span] : *found) {
+    const bool is_excluded = range.partition && *range.partition != partition.value();
+    const Offset begin = is_excluded ? span.end : std::max((*starts)[partition], Offset(range.offset.value_or(0)));
+    span.begin = std::clamp(begin, span.begin, span.end);
+    span.end = std::clamp(Offset(range.end.value_or(INT64_MAX)), span.begin, span.end);
+  }
   scan.is_backward = is_backward;
   const Result<ScannedRecords> scanned = co_await scan_records(source_for(request), name, std::move(*found), scan);
   if (!scanned) co_return http::json_error(scanned.error());

@@ -7,6 +7,7 @@
 #include "weir/client/reaction.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
+#include "weir/sql/planner/scan_range.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"
@@ -24,18 +25,8 @@ constexpr Duration kBackpressurePollInterval = 1s;  // its maximum while the cli
 constexpr Duration kIdleScanTimeMax = 100ms;        // a scan without records gives up its turn
 constexpr size_t kArrivedBytesMax = size_t{512} << 10;
 
-size_t reads_of_topics(const streams::PlanNode& plan) {
-  size_t reads = plan.kind == streams::PlanNode::Kind::kSource ? 1 : 0;
-  for (const streams::PlanPtr& input : plan.inputs) reads += reads_of_topics(*input);
-  return reads;
-}
-
-size_t record_timestamp_column(const columnar::Schema& source) {
-  return source.fields.size() - streams::kHiddenColumns + static_cast<size_t>(streams::HiddenColumn::kTimestamp);
-}
-
 Batch records_up_to(const Batch& records, columnar::TimestampUs time) {
-  const columnar::Column& timestamps = *records.columns[record_timestamp_column(*records.schema)];
+  const columnar::Column& timestamps = *records.columns[hidden_column(*records.schema, streams::HiddenColumn::kTimestamp)];
   std::vector<uint32_t> rows;
   for (uint32_t row = 0; row < records.rows; ++row) {
     if (timestamps.is_null(row) || timestamps.get<columnar::TimestampUs>(row) <= time) rows.push_back(row);
@@ -91,7 +82,7 @@ class QueryRun::TopicInput final : public streams::Dataflow {
       inputs_.push_back(static_cast<size_t>(std::ranges::find(inputs, source.name) - inputs.begin()));
       as_of_us_.push_back(sql::parse_leaf_name(source.name).as_of_us);
       std::vector<size_t>& columns = columns_.emplace_back(streams::columns_read(*run_.statement_.plan, source.name));
-      if (as_of_us_.back()) columns.push_back(record_timestamp_column(*source.schema));
+      if (as_of_us_.back()) columns.push_back(hidden_column(*source.schema, streams::HiddenColumn::kTimestamp));
       std::ranges::sort(columns);
     }
   }
@@ -263,11 +254,18 @@ Task<Result<void>> QueryRun::follow(const streams::Job* job, const runtime::Task
 Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
                                   std::vector<streams::SourceDefinition> sources, std::unique_ptr<streams::Dataflow> consumer) {
   WEIR_CO_CHECK(co_await compute());
-  const bool is_read_once = reads_of_topics(*statement_.plan) == 1;
-  for (streams::SourceDefinition& source : sources) {
-    source.fails_on_missing_topic = true;
-    source.range = range_within(source, is_read_once ? statement_.scan_range : streams::ScanRange());
-  }
+  const auto set_ranges = [&] {
+    const sql::AccessPlan access = sql::plan_access(statement_);
+    for (streams::SourceDefinition& source : sources) {
+      source.fails_on_missing_topic = true;
+      streams::ScanRange wanted = sql::scan_range_of(access, source);
+      // A cut, which keeps the tables of a database consistent, needs the ends of all partitions.
+      if (!source.checkpoint_topic.empty() && sources.size() > 1) wanted = {.since_ms = wanted.since_ms};
+      source.range = range_within(source, std::move(wanted));
+    }
+    return Result<void>();
+  };
+  WEIR_CO_CHECK(co_await control_.run_once(set_ranges));
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
   if (consumer == nullptr) consumer = std::make_unique<TopicInput>(*this, sources);
   const std::string name = consumer->name();

@@ -111,16 +111,24 @@ class AccessPlanner {
 
   void visit(const PlanNode& step, Needed needed) {
     using enum PlanNode::Kind;
+    if (step.kind == kSource) plan_.scans.push_back({step.name, needed});
+    if (step.kind == kUpsert && stored_leaf_of(step) != nullptr) plan_.scans.push_back({step.inputs[0]->name, {}});
     if (const PlanNode* const stored = stored_leaf_of(step)) return add_reader(*stored, std::move(needed));
     if (step.inputs.empty()) return;
     const bool may_fail = may_fail_on_partial_input(step);
     if (may_fail) needed.condition = {};
     if (step.kind == kJoin && !step.temporal) return visit_join(step, needed, may_fail);
+    if (step.kind == kJoin && !step.keeps_right) {
+      visit(*step.inputs[0], {.condition = on_input(needed.condition, step, 0)});
+      return visit(*step.inputs[1], {});
+    }
     if (step.kind == kMap && step.method == nullptr) {
       needed = below_map(step, std::move(needed));
-      if (may_fail) needed.condition = {};
-    } else if (is_plain_group_step(step)) {
+      if (may_fail && step.condition != nullptr && step.condition->can_fail()) needed.condition = {};
+    } else if (step.kind == kGroup) {
       needed = below_group(step, needed);
+    } else if (step.kind == kWindow && step.window_kind != PlanNode::WindowKind::kSession) {
+      needed = below_window(step, needed);
     } else if (step.kind == kRank) {
       needed = below_rank(step, needed);
     } else if (step.kind == kUnnest) {
@@ -177,6 +185,13 @@ class AccessPlanner {
     return {.condition = key_condition_of(has_value),
             .filters = {has_value},
             .limit = AccessPlan::Limit{.order = {{column->index, {is_max, is_max}}}, .count = 1}};
+  }
+
+  static Needed below_window(const PlanNode& window, const Needed& needed) {
+    constexpr int64_t kOffsetChangeMaxUs = int64_t{24} * 3600 * 1'000'000;
+    const KeyColumn bound{window.time_column, window.window_us + (window.time_zone.empty() ? 0 : kOffsetChangeMaxUs)};
+    const auto column_for = [&](size_t column) { return std::optional(input_column(window, 0, column).value_or(bound)); };
+    return {.condition = with_key_columns(needed.condition, column_for)};
   }
 
   static Needed below_rank(const PlanNode& rank, const Needed& needed) {

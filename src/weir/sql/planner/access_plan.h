@@ -1,4 +1,4 @@
-// Finds the rows that an ad hoc query needs from each materialized view and keyed table. No I/O.
+// Finds the rows that an ad hoc query needs from each materialized view, table and source. No I/O.
 //
 // The result depends neither on indexes nor on the values of parameters; access_path.h applies both at each execution.
 //
@@ -42,7 +42,13 @@ struct AccessPlan {
     columnar::ExpressionPtr element;  // if not null, `value` is an array, and this converts its elements
     std::vector<size_t> users = {};   // the readers whose conditions refer to it
   };
+  // One occurrence of a source. Below the current rows of its keys, it needs all records.
+  struct Scan {
+    std::string source;
+    Reader needed;
+  };
 
+  std::vector<Scan> scans;
   std::vector<Relation> relations;
   std::vector<Reader> readers;
   std::vector<JoinKey> join_keys;

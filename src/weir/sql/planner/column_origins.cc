@@ -174,6 +174,28 @@ class OriginFinder {
 
 }  // namespace
 
+std::optional<TimeShift> time_shift_of(const columnar::Expression& call) {
+  using enum columnar::TypeKind;
+  constexpr int64_t kZoneShiftMaxUs = 8 * kBinDayUs;  // the offset of a POSIX time zone, and a cast to date
+  const auto is_time = [](columnar::TypeKind type) { return type == kTimestamptz || type == kTimestamp || type == kDate; };
+  const auto operands = call.operands();
+  if (!is_time(call.type().kind) || operands.empty()) return std::nullopt;
+  const auto [function, zone] = function_and_zone(call);
+  const size_t time = function == "date_bin" || function == "date_trunc" ? 1 : 0;
+  for (size_t i = 0; i < operands.size(); ++i) {
+    const columnar::Value* const value = operands[i]->literal();
+    if (i == time ? !is_time(operands[i]->type().kind) : value == nullptr || value->is_null()) return std::nullopt;
+  }
+  if (function == "::") return TimeShift{0, zone == "UTC" ? kBinDayUs : kZoneShiftMaxUs};
+  if (function == "at time zone" && constant_operand<std::string>(call, 1) != nullptr) return TimeShift{0, kZoneShiftMaxUs};
+  std::optional<TimeBins> width;
+  if (time == 1) width = bins_of_expression(call, {});
+  if (function == "+" || function == "-") width = bins_of_width(constant_operand<columnar::Interval>(call, 1), "");
+  if (!width || width->months < 0 || width->months > kBinDaysMax) return std::nullopt;
+  // A change of the zone's offset can lengthen days and months.
+  return TimeShift{time, width->us + (width->months * 31 + (has_bins_within_day(width) ? 0 : 1)) * kBinDayUs};
+}
+
 std::vector<ColumnOrigin> column_origins(const streams::PlanNode& plan, const Catalog& catalog) {
   return OriginFinder(catalog).find(plan, 0);
 }

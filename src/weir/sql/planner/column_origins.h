@@ -8,6 +8,9 @@
 #include <string>
 #include <vector>
 
+namespace weir::columnar {
+class Expression;
+}
 namespace weir::streams {
 struct PlanNode;
 }
@@ -24,6 +27,13 @@ struct TimeBins {
   bool is_end = false;         // the time is the end of its interval
   friend bool operator==(const TimeBins&, const TimeBins&) = default;
 };
+
+// A call whose result is at most this far from the time in one operand, and is NULL only if that is.
+struct TimeShift {
+  size_t operand = 0;
+  int64_t us_max = 0;
+};
+std::optional<TimeShift> time_shift_of(const columnar::Expression& call);
 
 struct ColumnOrigin {
   // An expression has the greatest kind of the columns that it reads.

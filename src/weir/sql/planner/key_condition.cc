@@ -6,6 +6,7 @@
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/volatile.h"
 #include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/planner/column_origins.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {
@@ -36,6 +37,8 @@ bool is_key_cast(columnar::TypeKind from, const columnar::Type& to) {
   return (from == kFloat4 && to.kind == kFloat8) || (from == kTime && to.kind == kInterval);
 }
 
+KeyColumn with_margin(KeyColumn column, int64_t us) { return {column.index, std::min(column.margin_us, INT64_MAX - us) + us}; }
+
 bool is_key_bound(const columnar::Expression& value) { return columns_read(value).empty() && is_repeatable(value); }
 
 KeyCondition compare_key(KeyCondition::Kind kind, const columnar::Expression& side, columnar::ExpressionPtr value = {},
@@ -59,12 +62,12 @@ std::optional<KeyColumn> as_key_column(const columnar::Expression& expression) {
     const std::vector<size_t> columns = columns_read(expression);
     return columns.size() == 1 && expression.depth() == 1 ? std::optional(KeyColumn{columns.front()}) : std::nullopt;
   }
-  if (operands.size() != 1 || !is_key_cast(operands[0]->type().kind, expression.type())) return std::nullopt;
-  std::optional<KeyColumn> column = as_key_column(*operands[0]);
-  if (!column || expression.function() == "::") return column;
-  // A call that depends on the time zone does not report its function.
-  column->is_zoned = true;
-  return expression.text().starts_with("(" + operands[0]->text() + "::timestamp with time zone IN ZONE") ? column : std::nullopt;
+  if (expression.function() == "::" && is_key_cast(operands[0]->type().kind, expression.type()))
+    return as_key_column(*operands[0]);
+  const std::optional<TimeShift> shift = time_shift_of(expression);
+  const std::optional<KeyColumn> column = shift ? as_key_column(*operands[shift->operand]) : std::nullopt;
+  if (!column) return std::nullopt;
+  return with_margin(*column, shift->us_max);
 }
 
 KeyCondition combine_key_conditions(KeyCondition::Kind kind, std::vector<KeyCondition> operands) {
@@ -110,7 +113,7 @@ KeyCondition with_key_columns(const KeyCondition& condition, FunctionRef<std::op
   const std::optional<KeyColumn> column = column_for(condition.column.index);
   if (!column) return {};
   KeyCondition moved = condition;
-  moved.column = {column->index, column->is_zoned || condition.column.is_zoned};
+  moved.column = with_margin(*column, condition.column.margin_us);
   return moved;
 }
 

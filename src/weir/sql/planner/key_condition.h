@@ -11,10 +11,10 @@
 
 namespace weir::sql {
 
-// A column, possibly below casts that preserve its order.
+// A column, possibly below casts that preserve its order, and calls that round or shift a time.
 struct KeyColumn {
   size_t index = 0;
-  bool is_zoned = false;  // a cast uses a time zone other than UTC, and preserves the order only approximately
+  int64_t margin_us = 0;  // by how much the value may differ from the column
 };
 std::optional<KeyColumn> as_key_column(const columnar::Expression& expression);
 

@@ -14,15 +14,6 @@
 namespace weir::sql {
 namespace {
 
-// Beyond the range of bigint, the result is below or above the keys of all integers.
-std::string key_of_integer(__int128 number) {
-  std::string key;
-  if (number < INT64_MIN) return key;
-  if (number > INT64_MAX) return std::string(kKeyOfNull);
-  append_key(key, columnar::Value{{columnar::TypeKind::kBigint}, static_cast<int64_t>(number)});
-  return key;
-}
-
 // The keys of the integers from low / unit to high / unit.
 KeyRange keys_of_quotients(__int128 low, __int128 high, __int128 unit) {
   const __int128 first = low / unit + (low % unit > 0 ? 1 : 0);
@@ -32,14 +23,14 @@ KeyRange keys_of_quotients(__int128 low, __int128 high, __int128 unit) {
   return {begin, last > INT64_MAX ? std::string(kKeyOfNull) : key_of_integer(last) + kAfterKey};
 }
 
-KeyRange keys_of_time(int64_t time_us, bool is_date, bool is_zoned) {
+std::optional<KeyRange> keys_of_time(const columnar::Value& time, bool is_date, __int128 margin) {
   constexpr int64_t kUsPerDate = 86'400'000'000;
-  constexpr int64_t kZoneOffsetMaxUs = 7 * kUsPerDate;  // of a POSIX time zone
+  int64_t time_us = std::get<int64_t>(time.datum);
+  if (time.type.kind == columnar::TypeKind::kDate && __builtin_mul_overflow(time_us, kUsPerDate, &time_us)) return std::nullopt;
   if (columnar::is_infinite_time(time_us)) {
     const int64_t infinite = is_date ? columnar::infinite_time<int32_t>(time_us < 0) : time_us;
     return keys_of_quotients(infinite, infinite, 1);
   }
-  const __int128 margin = is_zoned ? kZoneOffsetMaxUs : 0;
   return keys_of_quotients(time_us - margin, time_us + margin, is_date ? kUsPerDate : 1);
 }
 
@@ -60,8 +51,8 @@ std::optional<KeyRange> keys_equal_to(const columnar::Value& value, KeyColumn co
     if (std::isnan(number) || std::abs(number) >= kExactIntegerMax) return std::nullopt;
     return keys_of_quotients(static_cast<int64_t>(std::ceil(number)), static_cast<int64_t>(std::floor(number)), 1);
   }
-  if ((type.kind == kDate || type.kind == kTimestamp) && value.type.kind != type.kind)
-    return keys_of_time(std::get<int64_t>(value.datum), type.kind == kDate, column.is_zoned);
+  if (column.margin_us > 0 || ((type.kind == kDate || type.kind == kTimestamp) && value.type.kind != type.kind))
+    return keys_of_time(value, type.kind == kDate, column.margin_us);
   // All integers have one encoding, as do real and double precision, and time and interval.
   KeyRange keys;
   append_key(keys.begin, value);
@@ -93,7 +84,7 @@ std::optional<KeyRanges> keys_of_inequality(const KeyCondition& comparison, cons
   using enum KeyCondition::Kind;
   const std::optional<KeyRange> equal = keys_equal_to(value, comparison.column, type);
   if (!equal || !has_ordered_keys(type)) return std::nullopt;
-  const bool has_equal = comparison.kind == kLessOrEqual || comparison.kind == kGreaterOrEqual || comparison.column.is_zoned;
+  const bool has_equal = comparison.kind == kLessOrEqual || comparison.kind == kGreaterOrEqual || comparison.column.margin_us > 0;
   KeyRange keys{"", std::string(kKeyOfNull)};
   if (comparison.kind == kLess || comparison.kind == kLessOrEqual)
     keys.end = has_equal ? equal->end : equal->begin;
@@ -118,6 +109,14 @@ std::optional<KeyRanges> keys_compared_with(const KeyCondition& comparison, cons
 }
 
 }  // namespace
+
+std::string key_of_integer(__int128 number) {
+  std::string key;
+  if (number < INT64_MIN) return key;
+  if (number > INT64_MAX) return std::string(kKeyOfNull);
+  append_key(key, columnar::Value{{columnar::TypeKind::kBigint}, static_cast<int64_t>(number)});
+  return key;
+}
 
 bool has_ordered_keys(const columnar::Type& type) {
   return type.kind != columnar::TypeKind::kJsonb && type.element != columnar::TypeKind::kJsonb;

@@ -26,6 +26,9 @@ struct KeyRange {
 // Ascending, disjoint, and none is empty.
 using KeyRanges = std::vector<KeyRange>;
 
+// Beyond the range of bigint, the result is below or above the keys of all integers.
+std::string key_of_integer(__int128 number);
+
 // Whether the keys of a type sort like its values.
 bool has_ordered_keys(const columnar::Type& type);
 

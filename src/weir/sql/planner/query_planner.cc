@@ -11,7 +11,6 @@
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
-#include "weir/sql/planner/scan_range.h"
 #include "weir/sql/planner/time_condition.h"
 
 namespace weir::sql {
@@ -234,8 +233,6 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
     const Expr* const clock = item.expr != nullptr && has_time_filters() ? find_current_time(*item.expr) : nullptr;
     if (clock != nullptr) return current_time_error(text_, clock->at);
   }
-  if (query.where != nullptr && role == QueryRole::kAdHoc && from.scope.is_topic_log)
-    ad_hoc_.scan_range = scan_range_of(text_, *query.where);
   if (query.where != nullptr) WEIR_CHECK(apply_where(*query.where, from));
   const bool is_grouped =
       !query.group_by.empty() || query.having != nullptr ||

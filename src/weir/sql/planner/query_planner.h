@@ -61,7 +61,6 @@ class QueryPlanner {
   // An ad hoc query. The caller applies the order, LIMIT and OFFSET.
   struct AdHocQuery {
     Query query;
-    streams::ScanRange scan_range;  // the range to scan, if the query reads a topic
     std::optional<uint64_t> limit;
     uint64_t offset = 0;
   };

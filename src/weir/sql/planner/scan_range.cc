@@ -1,86 +1,72 @@
 #include "weir/sql/planner/scan_range.h"
 
 #include <algorithm>
-#include <optional>
-#include <string>
+
+#include "weir/sql/planner/key_ranges.h"
 
 namespace weir::sql {
 namespace {
 
-using columnar::TypeKind;
+// Values of an integer or timestamp column, including both bounds. By default all.
+struct ValueRange {
+  static ValueRange none() { return {INT64_MAX, INT64_MIN, false}; }
+  ValueRange either(ValueRange b) const { return {std::min(low, b.low), std::max(high, b.high), has_null || b.has_null}; }
+  ValueRange both(ValueRange b) const { return {std::max(low, b.low), std::min(high, b.high), has_null && b.has_null}; }
+  bool is_empty() const { return low > high && !has_null; }
 
-bool is_column(const Expr& expr, std::string_view name) {
-  return expr.kind == Expr::Kind::kName && expr.words.back().text == name;
-}
+  int64_t low = INT64_MIN;
+  int64_t high = INT64_MAX;
+  bool has_null = true;
+};
 
-// Returns nullopt if `expr` reads a column or has another type.
-std::optional<int64_t> constant_of(const SourceText& text, const Expr& expr, TypeKind wanted) {
-  const Scope no_columns = Scope::empty();
-  const Result<ExpressionPtr> bound = Binder(text, no_columns, "WHERE").value(expr);
-  if (!bound || (*bound)->parameter() != nullptr) return std::nullopt;
-  // A fraction would be rounded, which could move the bound past matching rows.
-  const TypeKind is = (*bound)->type().kind;
-  if (wanted == TypeKind::kBigint && !columnar::is_integer(is)) return std::nullopt;
-  const Result<ExpressionPtr> cast = columnar::make_cast(*bound, {wanted});
-  const Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
-  if (!value || value->is_null()) return std::nullopt;
-  return std::get<int64_t>(value->datum);
-}
-
-void raise(std::optional<int64_t>& bound, int64_t to) { bound = std::max(bound.value_or(to), to); }
-
-// Applies `column` >= `value`. This also covers >.
-void begin_at(const SourceText& text, const Expr& column, const Expr& value, streams::ScanRange& part) {
-  if (is_column(column, "_offset")) {
-    if (const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint))
-      raise(part.offset, std::max<int64_t>(*offset, 0));
-  } else if (is_column(column, "_timestamp")) {
-    constexpr int64_t kUsPerMs = 1000;
-    const std::optional<int64_t> us = constant_of(text, value, TypeKind::kTimestamptz);
-    if (us) raise(part.since_ms, std::max<int64_t>(*us, 0) / kUsPerMs);
+// The least integer whose key is not below `key`; INT64_MAX + 1 if there is none.
+__int128 first_integer_from(const std::string& key) {
+  __int128 below = __int128{INT64_MIN} - 1;
+  for (__int128 step = __int128{1} << 64; step > 0; step /= 2) {
+    if (below + step <= INT64_MAX && key_of_integer(below + step) < key) below += step;
   }
+  return below + 1;
 }
 
-// Applies `column` < `value`, or <= if `is_included`. Timestamps give no upper bound, because a later record may have an earlier
-// timestamp.
-void end_at(const SourceText& text, const Expr& column, const Expr& value, bool is_included, streams::ScanRange& part) {
-  if (!is_column(column, "_offset")) return;
-  const std::optional<int64_t> offset = constant_of(text, value, TypeKind::kBigint);
-  if (!offset || *offset == INT64_MAX) return;
-  const int64_t end = std::max<int64_t>(*offset + (is_included ? 1 : 0), 0);
-  part.end = std::min(part.end.value_or(end), end);
-}
-
-void add(const SourceText& text, const Expr& condition, streams::ScanRange& part) {
-  if (condition.kind == Expr::Kind::kAnd) {
-    for (const ExprPtr& one : condition.operands) add(text, *one, part);
-    return;
+ValueRange value_range_of(const KeyCondition& condition, const columnar::Schema& schema, size_t column) {
+  using enum KeyCondition::Kind;
+  if (condition.kind == kAnd || condition.kind == kOr) {
+    ValueRange all = condition.kind == kAnd ? ValueRange() : ValueRange::none();
+    for (const KeyCondition& operand : condition.operands) {
+      const ValueRange one = value_range_of(operand, schema, column);
+      all = condition.kind == kAnd ? all.both(one) : all.either(one);
+    }
+    return all;
   }
-  if (condition.kind == Expr::Kind::kBetween && !condition.is_negated) {
-    end_at(text, *condition.operands[0], *condition.operands[2], true, part);
-    return begin_at(text, *condition.operands[0], *condition.operands[1], part);
-  }
-  if (condition.kind != Expr::Kind::kInfix || condition.operands.size() != 2) return;
-  const std::string& sign = condition.words[0].text;
-  const Expr& left = *condition.operands[0];
-  const Expr& right = *condition.operands[1];
-  if (sign == ">" || sign == ">=" || sign == "=") begin_at(text, left, right, part);
-  if (sign == "<" || sign == "<=" || sign == "=") begin_at(text, right, left, part);
-  if (sign == "<" || sign == "<=" || sign == "=") end_at(text, left, right, sign != "<", part);
-  if (sign == ">" || sign == ">=" || sign == "=") end_at(text, right, left, sign != ">", part);
-  if (sign != "=") return;
-  const Expr* const value = is_column(left, "_partition") ? &right : is_column(right, "_partition") ? &left : nullptr;
-  if (value == nullptr) return;
-  const std::optional<int64_t> index = constant_of(text, *value, TypeKind::kBigint);
-  if (index) part.partition = index;
+  if (condition.kind == kConstant || condition.kind == kJoin || condition.column.index != column) return {};
+  const std::optional<KeyRanges> keys = key_ranges_of(condition, schema.fields[column].type);
+  if (!keys || keys->empty()) return keys ? ValueRange::none() : ValueRange();
+  return {static_cast<int64_t>(std::min<__int128>(first_integer_from(keys->front().begin), INT64_MAX)),
+          static_cast<int64_t>(std::max<__int128>(first_integer_from(keys->back().end) - 1, INT64_MIN)),
+          keys->back().end > kKeyOfNull};
 }
 
 }  // namespace
 
-streams::ScanRange scan_range_of(const SourceText& text, const Expr& where) {
-  streams::ScanRange part;
-  add(text, where, part);
-  return part;
+streams::ScanRange scan_range_of(const KeyCondition& condition, const columnar::Schema& schema) {
+  const ValueRange partition = value_range_of(condition, schema, hidden_column(schema, streams::HiddenColumn::kPartition));
+  const ValueRange offset = value_range_of(condition, schema, hidden_column(schema, streams::HiddenColumn::kOffset));
+  const ValueRange timestamp = value_range_of(condition, schema, hidden_column(schema, streams::HiddenColumn::kTimestamp));
+  if (partition.is_empty() || offset.is_empty() || timestamp.is_empty()) return {.end = 0};
+  streams::ScanRange range;
+  if (partition.low == partition.high) range.partition = partition.low;
+  if (offset.low > 0) range.offset = offset.low;
+  if (offset.high < INT64_MAX) range.end = std::max<int64_t>(offset.high + 1, 0);
+  if (timestamp.low > 0 && !timestamp.has_null) range.since_ms = timestamp.low / 1000;
+  return range;
+}
+
+streams::ScanRange scan_range_of(const AccessPlan& plan, const streams::SourceDefinition& source) {
+  KeyCondition any{.kind = KeyCondition::Kind::kOr};
+  for (const AccessPlan::Scan& scan : plan.scans) {
+    if (scan.source == source.name) any.operands.push_back(scan.needed.condition);
+  }
+  return any.operands.empty() ? streams::ScanRange() : scan_range_of(any, *source.schema);
 }
 
 }  // namespace weir::sql

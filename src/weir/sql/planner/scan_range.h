@@ -1,12 +1,15 @@
-// Derives from a WHERE clause the range of a topic that a query must scan. No I/O.
+// Finds the records that an ad hoc query or a record search needs from a topic. No I/O.
+//
+// Invariants: the reader still evaluates all of its conditions, so it may be given more records than it needs.
 #pragma once
 
-#include "weir/sql/binder/expression/binder.h"
-#include "weir/streams/plan.h"
+#include "weir/sql/planner/access_plan.h"
 
 namespace weir::sql {
 
-// Uses the conjuncts on _partition, _offset and _timestamp. Any other condition leaves the range unrestricted.
-streams::ScanRange scan_range_of(const SourceText& text, const Expr& where);
+// `schema` is that of a source. Timestamps give the range no end, because a later record may have an earlier timestamp.
+streams::ScanRange scan_range_of(const KeyCondition& condition, const columnar::Schema& schema);
+// For all occurrences of `source` in the plan. Without any, it is the whole topic.
+streams::ScanRange scan_range_of(const AccessPlan& plan, const streams::SourceDefinition& source);
 
 }  // namespace weir::sql

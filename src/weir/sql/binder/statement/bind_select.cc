@@ -17,7 +17,6 @@ Result<SelectRows> select_rows_of(const StatementContext& context, const SelectS
   rows.is_ordered = !statement.query.order.empty() || query.has_view_order;
   rows.limit = ordered.limit;
   rows.offset = ordered.offset;
-  rows.scan_range = ordered.scan_range;
   return rows;
 }
 
