@@ -32,7 +32,8 @@ struct Dashboard {
     std::string kind;  // of the panel; empty for a variable
     std::string sql;
     std::vector<std::string> reads = {};  // the objects and topics that it names
-    // The next four include what it reads through plain views.
+    // The next five include what it reads through plain views.
+    std::vector<ObjectPtr> sources = {};  // also tables and topics
     std::vector<std::string> views = {};  // materialized views
     uint64_t fingerprint = 0;             // of the definitions of all its inputs
     bool reads_clock = false;             // or a system table: the result changes without a change of `views`

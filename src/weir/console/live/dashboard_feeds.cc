@@ -15,6 +15,7 @@ constexpr Duration kFeedRetention = 5s;        // a browser reconnects whenever 
 constexpr Duration kFeedPollInterval = 250ms;  // for the queries that read the clock
 constexpr Duration kFastCallTimeMax = 100ms;   // then the unfinished queries are canceled, and become slow
 constexpr Duration kTopicScanIntervalMin = 1s;
+constexpr Duration kTopicScanIntervalMax = 10min;  // compaction removes records without changing offsets
 constexpr int kFeedTimeDivisor = 5;
 // Unused time is saved up for this long, so that one delayed round does not postpone the next.
 constexpr Duration kFeedBurst = 1s;
@@ -79,8 +80,10 @@ Task<void> DashboardFeeds::run(DashboardFeeds* self) {
 // A failed query is retried even if its inputs are unchanged.
 engine::DashboardQuery::Wanted DashboardFeeds::wanted(const Feed& feed, size_t index) const {
   const Schedule& schedule = feed.schedules[index];
-  const bool is_old = env_.executor.now() - schedule.ran >= Live::kPermissionRecheckInterval;
-  return {index, is_old && (schedule.has_failed || user_.has_revocable_permissions()) ? 0 : schedule.version};
+  const Duration age = env_.executor.now() - schedule.ran;
+  // The version of a query that reads topics includes the permissions.
+  const bool may_differ = schedule.reads_topics ? age >= kTopicScanIntervalMax : user_.has_revocable_permissions();
+  return {index, age >= Live::kPermissionRecheckInterval && (schedule.has_failed || may_differ) ? 0 : schedule.version};
 }
 
 Task<void> DashboardFeeds::read_fast(Feed* feed) {
@@ -178,7 +181,8 @@ Task<void> DashboardFeeds::read_slow(DashboardFeeds* self, FeedPtr feed, engine:
   // Errors and new definitions are left to read_fast(), which may have replaced the schedules.
   if (version == feed->query.definition_version && feed->schedules[index].is_running) {
     feed->schedules[index].is_running = false;
-    feed->schedules[index].due = self->env_.executor.now() + Live::kEventIntervalMin;
+    feed->schedules[index].due =
+        self->env_.executor.now() + (feed->schedules[index].reads_topics ? kTopicScanIntervalMin : Live::kEventIntervalMin);
     if (found && !found->results.empty()) {
       self->store(*feed, std::move(found->results.front()), began);
       self->updated_.notify_all();

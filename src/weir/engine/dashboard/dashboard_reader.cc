@@ -5,6 +5,7 @@
 #include <memory>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "weir/columnar/time/time_zone.h"
 #include "weir/engine/catalog/required_privileges.h"
@@ -19,6 +20,7 @@ namespace weir::engine {
 namespace {
 
 constexpr size_t kPanelBytesMax = size_t{4} << 20;  // of the rows of one query, as JSON
+constexpr size_t kWatchedTopicsMax = 10'000;
 
 uint64_t mixed_version(uint64_t version, uint64_t part) { return (version ^ part) * 0x9e3779b97f4a7c15 + (version >> 29) + 1; }
 uint64_t mixed_version(uint64_t version, const std::string& text) {
@@ -171,7 +173,48 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
                      : fmt::format("dashboard \"{}\" could not be loaded; the reason is visible to its owner", name));
 }
 
-std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard) const {
+std::vector<std::string> DashboardReader::topics_of(const sql::Dashboard::Query& query) const {
+  std::vector<std::string> topics;
+  for (const sql::ObjectPtr& object : query.sources) {
+    topics.push_back(object->topic);
+    const streams::SourceDefinition* const source = store_.objects().definitions.source(object->name);
+    if (source != nullptr && !source->checkpoint_topic.empty()) topics.push_back(source->checkpoint_topic);
+  }
+  return topics;
+}
+
+Task<void> DashboardReader::read_offsets(const DashboardQuery* query, runtime::StopToken stop) {
+  const sql::ObjectPtr stored = store_.objects().catalog.find(query->name);
+  if (offsets_.size() > kWatchedTopicsMax) offsets_.clear();
+  for (const DashboardQuery::Wanted& wanted : query->wanted) {
+    if (stored == nullptr || stored->dashboard == nullptr || wanted.index >= stored->dashboard->queries.size()) continue;
+    for (const std::string& topic : topics_of(stored->dashboard->queries[wanted.index])) {
+      const Result<StableRange> range = co_await read_stable_range(&context_.cluster, lane_, topic, offsets_[topic], stop);
+      offsets_[topic] = range.value_or(StableRange());
+    }
+  }
+}
+
+std::optional<uint64_t> DashboardReader::sources_version(const sql::Dashboard::Query& query, const auth::Caller& caller) const {
+  const std::optional<uint64_t> access = privileges_.is_restricted(caller) ? privileges_.version(caller) : 0;
+  if (!access || query.sources.empty()) return std::nullopt;
+  uint64_t version = *access;
+  for (const std::string& topic : topics_of(query)) {
+    const auto known = offsets_.find(topic);
+    if (known == offsets_.end() || known->second.topic == nullptr) return std::nullopt;
+    const auto& [metadata, starts, ends] = known->second;
+    version = mixed_version(version, fmt::format("{} {} {}", metadata->id, fmt::join(starts, ","), fmt::join(ends, ",")));
+  }
+  const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
+  for (const sql::ObjectPtr& source : query.sources) {
+    if (store_.objects().entry(source->name) == nullptr) continue;
+    for (const std::string& line : view_warnings(warnings.subject(source->name), true)) version = mixed_version(version, line);
+  }
+  return version;
+}
+
+std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard,
+                                                        const auth::Caller& caller) const {
   const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
   const int64_t now_ms = context_.env.clock.wall_ms();
   const bool is_relative = !query.to_ms && query.last_ms.value_or(dashboard.time_range_us) > 0;
@@ -180,7 +223,9 @@ std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& qu
     if (wanted.index >= dashboard.queries.size()) continue;
     const sql::Dashboard::Query& one = dashboard.queries[wanted.index];
     PanelRows result{.index = wanted.index, .version = mixed_version(1, one.fingerprint)};
-    if (one.reads_clock || one.reads_topics || (one.uses_time_range && is_relative))
+    const std::optional<uint64_t> sources = one.reads_topics && query.draft.empty() ? sources_version(one, caller) : std::nullopt;
+    if (sources) result.version = mixed_version(result.version, *sources);
+    if (one.reads_clock || (one.reads_topics && !sources) || (one.uses_time_range && is_relative))
       result.version = mixed_version(result.version, static_cast<uint64_t>(now_ms / 1000));
     if (one.reads_topics || one.views.empty()) result.updated_ms = now_ms;
     for (const std::string& name : one.views) {
@@ -278,11 +323,12 @@ Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run
 }
 
 Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Caller caller, runtime::StopToken stop) {
+  co_await read_offsets(&query, stop);
   // Most calls find that nothing has changed. They reveal nothing, and need no permission check.
   if (const ObjectEntry* const entry = query.checks_permissions ? nullptr : store_.objects().entry(query.name)) {
     const sql::ObjectPtr stored = store_.objects().catalog.find(query.name);
     if (stored->dashboard != nullptr && mixed_version(stored->dashboard->text_hash, entry->unit) == query.definition_version &&
-        changed_queries(query, *stored->dashboard).empty())
+        changed_queries(query, *stored->dashboard, caller).empty())
       co_return DashboardRows{.definition_version = query.definition_version};
   }
   Reading reading{.query = std::move(query), .caller = std::move(caller)};
@@ -304,7 +350,7 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
   }
   reading.now_ms = context_.env.clock.wall_ms();
   std::vector<Run> runs;
-  for (PanelRows& result : changed_queries(reading.query, dashboard)) runs.push_back({std::move(result)});
+  for (PanelRows& result : changed_queries(reading.query, dashboard, reading.caller)) runs.push_back({std::move(result)});
   for (Run& run : runs) {
     const Result<void> prepared = co_await prepare(&reading, &run);
     // The error may name an object that the caller may not describe.

@@ -1,4 +1,4 @@
-// Runs the queries of dashboards with the permissions of a viewer. It keeps no state: the caller remembers the version of each
+// Runs the queries of dashboards with the permissions of a viewer. The caller remembers the version of each
 // result, and a query runs only if its inputs have another version.
 //
 // Owner: Engine, on its shard.
@@ -9,6 +9,7 @@
 
 #include "weir/engine/dashboard/dashboard_query.h"
 #include "weir/engine/query/query_service.h"
+#include "weir/sql/dashboard.h"
 
 namespace weir::engine {
 
@@ -27,8 +28,14 @@ class DashboardReader {
 
   // Sets the dashboard and the catalog of `reading`.
   Task<Result<void>> find(Reading* reading);
+  std::vector<std::string> topics_of(const sql::Dashboard::Query& query) const;
+  // Updates `offsets_` for the wanted queries.
+  Task<void> read_offsets(const DashboardQuery* query, runtime::StopToken stop);
+  // Changes with the offsets and warnings of the query's sources, and with the caller's permissions. Nullopt if any is unknown.
+  std::optional<uint64_t> sources_version(const sql::Dashboard::Query& query, const auth::Caller& caller) const;
   // The version of the inputs of each wanted query, and when they last changed.
-  std::vector<PanelRows> changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard) const;
+  std::vector<PanelRows> changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard,
+                                         const auth::Caller& caller) const;
   Task<Result<void>> prepare(Reading* reading, Run* run);
   Task<Result<DashboardRows>> read_records(Reading* reading);
   static Task<void> execute(DashboardReader* self, Reading* reading, Run* run);
@@ -38,6 +45,8 @@ class DashboardReader {
   Privileges& privileges_;
   const CurrentReads deployment_;
   QueryService& queries_;
+  const rpc::Lane lane_ = context_.cluster.own_lane();
+  std::map<std::string, StableRange> offsets_;  // by topic
 };
 
 }  // namespace weir::engine

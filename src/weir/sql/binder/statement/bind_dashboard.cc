@@ -136,6 +136,7 @@ void note_query_inputs(const Catalog& catalog, std::vector<std::string> open, Da
     if (input == nullptr || !seen.insert(input->name).second) continue;
     query.fingerprint = query.fingerprint * 31 + std::hash<std::string>()(input->text);
     if (input->kind == ObjectKind::kMaterializedView) query.views.push_back(input->name);
+    if (!input->topic.empty()) query.sources.push_back(input);
     if (input->kind == ObjectKind::kSystemTable) query.reads_clock = true;
     if (input->function != nullptr && input->function->reads_clock) query.reads_clock = true;
     if (input->kind != ObjectKind::kView && input->kind != ObjectKind::kFunction) continue;
