@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/columnar/row.h"
 #include "weir/streams/source/cut_reader.h"
 #include "weir/streams/step_method.h"
 
@@ -14,6 +15,9 @@ constexpr Duration kCachePollMin = 2ms;
 constexpr Duration kCachePollMax = 100ms;
 constexpr Duration kCachedBadRecordsAgeMax = 10min;
 constexpr uint64_t kCachedTombstonesMax = 1'000'000;  // in addition to one for each row
+constexpr Duration kLiveOffsetsInterval = 1s;
+constexpr size_t kLiveOffsetsRowsMax = 100'000;
+constexpr int64_t kSupersededRecordsMin = 5'000;  // in addition to two for each row
 
 class CachedUpsert final : public streams::StepMethod {
  public:
@@ -31,16 +35,18 @@ class CachedUpsert final : public streams::StepMethod {
 
 }  // namespace
 
-CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& source, uint64_t memory_max)
+CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& source, uint64_t memory_max, LiveOffsets stored)
     : context_(context),
       checkpoint_topic_(source.checkpoint_topic),
       table_(source.topic, source.format),
+      live_offsets_path_(live_offsets_path(context, source)),
+      stored_(std::move(stored)),
       readers_(context.env, context.cluster, context.workers.get(), {memory_max, &context.budget}, &context.schemas) {
   using streams::PlanNode;
   readers_.set_for_cache();
   streams::SourceDefinition read = source;
   read.name = "the records of " + source.name;
-  read.range = {.since_ms = source.range.since_ms};
+  read.range = {.since_ms = source.range.since_ms, .skipped = stored_.superseded()};
   read.fails_on_missing_topic = true;
   read.late_topic.clear();
   const PlanNode records{.kind = PlanNode::Kind::kSource, .schema = read.schema, .name = read.name};
@@ -68,6 +74,8 @@ CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& sour
 
 Task<void> CacheJob::run(std::shared_ptr<CacheJob> self) {
   Result<void> ended = co_await self->job_->open();
+  runtime::TaskGroup storing(self->context_.env.executor);
+  if (!self->live_offsets_path_.empty()) storing.spawn(&CacheJob::store_live_offsets, self.get());
   if (ended) ended = co_await self->job_->run(self->stop_.token());
   const ErrorCode code = ended ? ErrorCode::kNone : ended.error().code();
   if (!ended && code != ErrorCode::kOffsetOutOfRange && client::reaction_to(code) == client::Reaction::kFail) {
@@ -82,6 +90,50 @@ Task<void> CacheJob::run(std::shared_ptr<CacheJob> self) {
     self->cuts_->end_if_unused();
   }
   co_await self->readers_.close();
+  (void)co_await storing.join();
+}
+
+// A cache that skipped invalid records would lose their warnings.
+bool CacheJob::update_live_offsets() {
+  if (!result_.is_complete || has_failed_ || status_.bad_records > 0 || !status_.issues.empty()) return false;
+  if (view_->rows() > kLiveOffsetsRowsMax || job_->status().spilled_bytes > 0) return false;
+  LiveOffsets live;
+  int64_t records = 0;
+  for (const streams::Position& position : status_.frontier.positions) {
+    const auto index = static_cast<size_t>(position.partition.value());
+    const bool is_known = position.topic == stored_.topic && index < stored_.partitions.size();
+    const streams::LogPosition before = is_known ? stored_.partitions[index].end : streams::LogPosition{Offset(0)};
+    if (position.next < before.next) return false;
+    records += position.next - before.next;
+    live.topic = position.topic;
+    live.partitions.resize(std::max(live.partitions.size(), index + 1));
+    live.partitions[index].end = {position.next, std::max(position.epoch, before.epoch)};
+  }
+  if (records < kSupersededRecordsMin + 2 * static_cast<int64_t>(view_->rows())) return false;
+  const columnar::Schema& schema = view_->schema();
+  view_->row_table().scan_all([&](std::string_view, std::string_view row) {
+    const std::vector<columnar::Value> values = columnar::read_row(row, schema).value();
+    const auto number = [&](streams::HiddenColumn column) {
+      return std::get<int64_t>(values[hidden_column(schema, column)].datum);
+    };
+    live.partitions.at(static_cast<size_t>(number(streams::HiddenColumn::kPartition)))
+        .rows.push_back(number(streams::HiddenColumn::kOffset));
+    return true;
+  });
+  for (LiveOffsets::Partition& partition : live.partitions) std::ranges::sort(partition.rows);
+  stored_ = std::move(live);
+  return true;
+}
+
+Task<void> CacheJob::store_live_offsets(CacheJob* self) {
+  runtime::Environment& env = self->context_.env;
+  while (!self->is_stopped()) {
+    (void)co_await runtime::sleep_until(env.executor, env.executor.now() + kLiveOffsetsInterval, self->stop_.token());
+    if (!self->update_live_offsets()) continue;
+    const Result<void> stored = co_await write_live_offsets(&self->context_, self->live_offsets_path_, &self->stored_);
+    if (!stored)
+      env.log.info("cannot store the offsets of the rows of \"{}\": {}", self->view_->name(), stored.error().describe());
+  }
 }
 
 void CacheJob::on_job_published() {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "weir/engine/context.h"
+#include "weir/engine/table/live_offsets.h"
 #include "weir/engine/table/stable_range.h"
 #include "weir/streams/ops/upsert.h"
 #include "weir/streams/source/topic_readers.h"
@@ -17,7 +18,7 @@ namespace weir::engine {
 
 class CacheJob final : private streams::JobListener {
  public:
-  CacheJob(EngineContext& context, const streams::SourceDefinition& source, uint64_t memory_max);
+  CacheJob(EngineContext& context, const streams::SourceDefinition& source, uint64_t memory_max, LiveOffsets stored);
 
   static Task<void> run(std::shared_ptr<CacheJob> self);
   void stop() { stop_.request_stop(); }
@@ -44,12 +45,17 @@ class CacheJob final : private streams::JobListener {
  private:
   void on_job_published() override;
   bool has_read(const StableRange& range) const;
+  // Updates `stored_` if the next cache would skip enough records.
+  bool update_live_offsets();
+  static Task<void> store_live_offsets(CacheJob* self);
   // Nullopt if the source has no cuts, or they cannot be read.
   Task<std::optional<int64_t>> last_cut(runtime::StopToken stop);
 
   EngineContext& context_;
   const std::string checkpoint_topic_;
   const std::pair<const std::string, streams::RecordFormatPtr> table_;  // for a CutReader
+  const std::string live_offsets_path_;
+  LiveOffsets stored_;
   const MonoTime started_at_ = context_.env.executor.now();
   runtime::StopSource stop_;
   runtime::WaitQueue changes_;

@@ -53,11 +53,14 @@ Task<std::shared_ptr<CacheJob>> TableCache::current_job(uint64_t ticket, runtime
   WEIR_ASSERT(!is_closed_ || job_ == nullptr);
   if (job_ != nullptr && job_->is_stopped()) drop_job();
   if (!range || is_closed_ || context_.env.executor.now() < replays_until_) co_return nullptr;
+  if (job_ == nullptr && lacks_room_for_caches(context_.budget)) co_return nullptr;
+  LiveOffsets stored;
+  if (job_ == nullptr) stored = co_await read_live_offsets(&context_, live_offsets_path(context_, source_), source_.topic, stop);
+  if (is_closed_) co_return nullptr;
   if (job_ == nullptr) {
-    if (lacks_room_for_caches(context_.budget)) co_return nullptr;
     const streams::MemoryLimits limits{context_.options.memory_max, &context_.budget};
-    job_ = std::make_shared<CacheJob>(context_, source_,
-                                      std::min(limits.effective(), context_.budget.available() / kCacheBudgetShare));
+    job_ = std::make_shared<CacheJob>(
+        context_, source_, std::min(limits.effective(), context_.budget.available() / kCacheBudgetShare), std::move(stored));
     job_->view().set_indexes(indexes_);
     tasks_.spawn(&CacheJob::run, job_);
   }

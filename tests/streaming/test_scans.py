@@ -1,0 +1,102 @@
+"""Queries, panels and table caches read only the records that they need."""
+
+import json
+import re
+import signal
+import time
+import urllib.request
+
+from support.node import NodeTest
+from test_dashboards import Viewer
+
+RECORDS = 12_000
+START = 1_700_000_040  # a whole minute
+RECENT = f"to_timestamp({START + RECORDS - 100})"
+
+
+def broker_count(node, name, topic):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(node.url + "/metrics") as response:
+        found = re.search(rf'brokertopicmetrics_{name}_total{{topic="{topic}"}} (\S+)', response.read().decode())
+    return float(found[1]) if found else 0
+
+
+class ScanTest(NodeTest):
+    def start(self):
+        """One record per second, of which every tenth is an hour late."""
+        node = self.node = self.start_node("log.retention.ms=-1")
+        node.create_topic("e", 2)
+        for first in range(0, RECORDS, 2000):
+            self.send(range(first, first + 2000))
+        node.query("CREATE SOURCE e (n int) WITH (topic = 'e'); CREATE VIEW v AS SELECT _timestamp AS at, n FROM e")
+        return node
+
+    def send(self, numbers):
+        times = {n: START + n - (3600 if n % 10 == 9 else 0) for n in numbers}
+        self.node.produce(
+            "e", [{"partition": n % 3 % 2, "timestamp": t * 1000, "value": {"n": n, "t": t}} for n, t in times.items()]
+        )
+
+    def records_read(self, query):
+        plan = "\n".join(self.node.query(f"EXPLAIN ANALYZE {query}"))
+        return max(map(int, re.findall(r"^ *source .*rows in (\d+)", plan, re.MULTILINE)))
+
+    def test_ranges(self):
+        """Property: a range gives the rows of a full scan. Fails if it is not used, or is shared by the sources of a topic."""
+        node = self.start()
+        node.query("CREATE SOURCE twin (n int) WITH (topic = 'e')")
+        minutes = "SELECT date_trunc('minute', at) AS m, 60 / count(*) FROM v GROUP BY 1"
+        for query in (
+            f"SELECT count(*) FROM v JOIN (VALUES (0), (1)) AS k (r) ON r = n % 3 WHERE at > {RECENT}",
+            f"SELECT * FROM ({minutes}) AS g WHERE m > {RECENT} ORDER BY 1",
+            f"SELECT count(*) FROM v WHERE at > {RECENT} AND n - 50 IN (SELECT n FROM v WHERE at > {RECENT} - INTERVAL '60s')",
+            "SELECT count(*), sum(e.n + twin.n) FROM e, twin WHERE e._offset < 3 AND twin._offset = 9 AND twin._partition = 1",
+        ):
+            # LIMIT keeps conditions above it.
+            whole = re.sub(r"FROM v\b", "FROM (SELECT * FROM v ORDER BY n LIMIT 99999) AS v", query)
+            self.assertEqual(node.query(query), ["6|228"] if whole == query else node.query(whole), query)
+            self.assertLess(self.records_read(query), 500, query)
+
+    def test_panels(self):
+        """Property: a panel and its source records read their time range, and an idle panel reads nothing."""
+        node = self.start()
+        node.sql("CREATE DASHBOARD d (line 'L' AS SELECT date_trunc('minute', at) AS minute, count(*) FROM v GROUP BY 1)")
+        node.query("SELECT count(*) FROM e")
+        whole = broker_count(node, "bytesout", "e")
+        last = (START + RECORDS - 60) * 1000
+        viewer = Viewer(self, node, "d", {"from": last, "to": last + 60_000})
+        (row,) = viewer.result("0")["rows"]
+        self.assertEqual(row[1], "54")
+        found = node.request("/api/dashboards/records?name=d", json.dumps({"panel": 0, "row": row, "column": 1}))
+        self.assertEqual(found["sources"][0]["total"], 54)
+        # The search also reads the batch headers of the whole topic, to detect compaction.
+        before = broker_count(node, "bytesout", "e")
+        self.assertLess(before, 2.9 * whole)
+        second = int(time.time())
+        self.eventually(lambda: time.time() > second + 3)
+        self.assertEqual(broker_count(node, "bytesout", "e"), before)
+        self.send([RECORDS - 2])
+        viewer.shows("0", [[row[0], "55"]])
+
+
+class TableHistoryTest(NodeTest):
+    def update(self, numbers):
+        self.node.produce("t", [{"key": str(n % 50), "value": {"n": n, "padding": "x" * 500}} for n in numbers])
+
+    def test_superseded_records(self):
+        """Property: a new cache has the rows of a replay. Fails if it reads the history again, or trusts a truncated log."""
+        node = self.node = self.start_node()
+        node.query("CREATE TABLE t (id int PRIMARY KEY, n int) WITH (partitions = 1)")
+        node.query("INSERT INTO t VALUES (100, 1), (101, 1)")
+        node.save_logs()
+        for first in range(0, 20_000, 1000):
+            self.update(range(first, first + 1000))
+        node.query("DELETE FROM t WHERE id IN (101, 7)")
+        rows = node.query("SELECT * FROM t")
+        history = broker_count(node, "bytesout", "t")
+        node.restart(signal.SIGTERM)
+        node.query("INSERT INTO t VALUES (102, 2)")
+        self.assertEqual(node.query("SELECT * FROM t"), [*rows, "102|2"])
+        self.assertLess(broker_count(node, "bytesout", "t"), history / 2)
+        node.restore_logs()
+        node.produce("t", [{"key": "-1", "value": {"n": 0}}] + [{"key": "0", "value": {"n": 0}}] * 21_000)
+        self.assertEqual(node.query("SELECT * FROM t"), ["-1|0", "0|0", "100|1", "101|1"])
