@@ -27,7 +27,7 @@ Result<void> RecordFilter::prepare() {
   if (in.peek().kind != sql::TokenKind::kEnd) return in.unexpected("AND, OR or the end of the condition");
   const columnar::SchemaPtr source = streams::source_schema({});
   WEIR_TRY(const sql::KeyCondition condition, add_predicates(*condition_, *source));
-  range_ = scan_range_of(condition, *source);
+  range_ = scan_bounds_of(condition, *source).range();
   return {};
 }
 

@@ -7,10 +7,10 @@
 #include "weir/client/reaction.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
-#include "weir/sql/planner/scan_range.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/source_columns.h"
 
 namespace weir::engine {
@@ -32,17 +32,6 @@ Batch records_up_to(const Batch& records, columnar::TimestampUs time) {
     if (timestamps.is_null(row) || timestamps.get<columnar::TimestampUs>(row) <= time) rows.push_back(row);
   }
   return rows.size() == records.rows ? records : pick(records, rows);
-}
-
-// The part of `wanted` that belongs to the source. A source that starts at the latest offset has no fixed start.
-streams::ScanRange range_within(const streams::SourceDefinition& source, streams::ScanRange wanted) {
-  if (source.range.since_ms) {
-    wanted.since_ms = std::max(*source.range.since_ms, wanted.since_ms.value_or(0));
-    wanted.offset.reset();
-  }
-  wanted.table_start = source.table_start;
-  wanted.stops_at_log_end = true;
-  return wanted;
 }
 
 // The readers of a job retry most errors indefinitely. This decides when a query stops waiting for them.
@@ -92,6 +81,7 @@ class QueryRun::TopicInput final : public streams::Dataflow {
   bool reads_column(size_t input, size_t column) const override { return std::ranges::binary_search(columns_[input], column); }
   Step change(size_t input, const Batch& delta) override {
     if (!is_wanted()) return Step::kDone;
+    if (const auto bounds = run_.time_bounds_.find(sources_[input]); bounds != run_.time_bounds_.end()) bounds->second.add(delta);
     const std::optional<int64_t>& as_of_us = as_of_us_[input];
     run_.arrived_.push_back({inputs_[input], as_of_us ? records_up_to(delta, *as_of_us) : delta});
     run_.arrived_bytes_ += streams::memory_bytes(delta);
@@ -254,18 +244,14 @@ Task<Result<void>> QueryRun::follow(const streams::Job* job, const runtime::Task
 Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
                                   std::vector<streams::SourceDefinition> sources, std::unique_ptr<streams::Dataflow> consumer) {
   WEIR_CO_CHECK(co_await compute());
-  const auto set_ranges = [&] {
-    const sql::AccessPlan access = sql::plan_access(statement_);
-    for (streams::SourceDefinition& source : sources) {
-      source.fails_on_missing_topic = true;
-      streams::ScanRange wanted = sql::scan_range_of(access, source);
-      // A cut, which keeps the tables of a database consistent, needs the ends of all partitions.
-      if (!source.checkpoint_topic.empty() && sources.size() > 1) wanted = {.since_ms = wanted.since_ms};
-      source.range = range_within(source, std::move(wanted));
-    }
-    return Result<void>();
-  };
-  WEIR_CO_CHECK(co_await control_.run_once(set_ranges));
+  bool uses_registry = false;
+  for (streams::SourceDefinition& source : sources) {
+    source.fails_on_missing_topic = true;
+    source.range.table_start = source.table_start;
+    source.range.starts_at_log_end = false;  // such a source has no fixed start
+    source.range.stops_at_log_end = true;
+    uses_registry = uses_registry || (source.format != nullptr && source.format->uses_registry());
+  }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
   if (consumer == nullptr) consumer = std::make_unique<TopicInput>(*this, sources);
   const std::string name = consumer->name();
@@ -291,6 +277,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   (void)co_await reading.join();
   const streams::JobStatus status = job.status();
   records_ = status.records;
+  if (!status.bad_columns.empty() || (status.bad_records > 0 && uses_registry)) time_bounds_.clear();
   control_.set_read_ahead_bytes(0);
   control_.set_buffer_bytes(0);
   WEIR_CO_CHECK(control_.check());

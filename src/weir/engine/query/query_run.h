@@ -8,6 +8,7 @@
 // Errors: kInvalidArgument if a row cannot be computed. Also propagates errors from QueryControl.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 
 #include "weir/client/cluster.h"
 #include "weir/engine/query/query_computation.h"
+#include "weir/engine/query/time_bounds.h"
 #include "weir/engine/query_control.h"
 #include "weir/engine/warning.h"
 #include "weir/engine/warnings.h"
@@ -43,6 +45,7 @@ class QueryRun {
   QueryRun(runtime::Environment& env, const sql::SelectRows& statement, QueryControl& control, QueryOptions options);
   ~QueryRun();
 
+  const sql::SelectRows& statement() const { return statement_; }
   // The names of the relations that the plan reads.
   const std::vector<std::string>& inputs() const { return inputs_; }
   // Adds rows of one input.
@@ -53,6 +56,8 @@ class QueryRun {
   // Unless `consumer` is null, it receives the records instead of the plan.
   Task<Result<void>> read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
                           std::vector<streams::SourceDefinition> sources, std::unique_ptr<streams::Dataflow> consumer);
+  // By input. read() extends them, and removes them if it has skipped rows that another query might see.
+  std::map<std::string, TimeBounds>& time_bounds() { return time_bounds_; }
   // Completes the query after all input has been fed.
   Task<Result<void>> finish();
 
@@ -107,6 +112,7 @@ class QueryRun {
   std::vector<ViewReading::Rows> arrived_;  // from topics
   size_t arrived_bytes_ = 0;
   size_t input_bytes_ = 0;  // of the records that the computation has taken from `arrived_`, and may still hold
+  std::map<std::string, TimeBounds> time_bounds_;
   ReadyRows ready_;
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;

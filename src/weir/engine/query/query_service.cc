@@ -400,7 +400,7 @@ Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<strea
     WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
     replayed.push_back(source);
   }
-  WEIR_CO_CHECK(co_await query->read(&context_.cluster, &context_.schemas, std::move(sources), nullptr));
+  WEIR_CO_CHECK(co_await scans_.read(query, std::move(sources), control));
   for (const streams::SourceDefinition& source : replayed) {
     const columnar::TimestampUs as_of_us = sql::parse_leaf_name(source.name).as_of_us.value_or(0);
     WEIR_CO_CHECK(co_await check_not_compacted(&context_.cluster, &source, as_of_us, patience()));

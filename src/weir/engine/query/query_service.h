@@ -16,6 +16,7 @@
 #include "weir/engine/query/served_views.h"
 #include "weir/engine/query/subscription.h"
 #include "weir/engine/query/topic_columns.h"
+#include "weir/engine/query/topic_scans.h"
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/status/show_statements.h"
 #include "weir/engine/table/table_caches.h"
@@ -120,6 +121,7 @@ class QueryService final : private SelectRunner {
   ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
   ShowStatements show_{context_, store_, privileges_, deployment_};
   TopicColumns topic_columns_{context_};
+  TopicScans scans_{context_};
   TableCaches caches_{context_, store_};
   TableWriter writer_{context_, deployment_, caches_, *this};
   ServedViews served_{context_, store_, privileges_, deployment_, caches_};

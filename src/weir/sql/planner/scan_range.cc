@@ -1,23 +1,13 @@
 #include "weir/sql/planner/scan_range.h"
 
-#include <algorithm>
-
+#include "weir/base/assert.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/planner/access_plan.h"
+#include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/key_ranges.h"
 
 namespace weir::sql {
 namespace {
-
-// Values of an integer or timestamp column, including both bounds. By default all.
-struct ValueRange {
-  static ValueRange none() { return {INT64_MAX, INT64_MIN, false}; }
-  ValueRange either(ValueRange b) const { return {std::min(low, b.low), std::max(high, b.high), has_null || b.has_null}; }
-  ValueRange both(ValueRange b) const { return {std::max(low, b.low), std::min(high, b.high), has_null && b.has_null}; }
-  bool is_empty() const { return low > high && !has_null; }
-
-  int64_t low = INT64_MIN;
-  int64_t high = INT64_MAX;
-  bool has_null = true;
-};
 
 // The least integer whose key is not below `key`; INT64_MAX + 1 if there is none.
 __int128 first_integer_from(const std::string& key) {
@@ -46,12 +36,25 @@ ValueRange value_range_of(const KeyCondition& condition, const columnar::Schema&
           keys->back().end > kKeyOfNull};
 }
 
+std::optional<LatestRows> latest_rows_of(const AccessPlan::Scan& scan, const streams::SourceDefinition& source) {
+  const std::optional<AccessPlan::Limit>& limit = scan.needed.limit;
+  if (!limit || limit->count == 0 || limit->order.empty()) return std::nullopt;
+  const auto [column, order] = limit->order.front();
+  const bool is_by_timestamp = column == streams::hidden_column(*source.schema, streams::HiddenColumn::kTimestamp);
+  if (!order.is_descending || (!is_by_timestamp && column != source.time_column)) return std::nullopt;
+  // The filters read all columns, so they count no record that the query would skip as invalid.
+  const ExpressionPtr time = column_of(*source.schema, column);
+  PlanPtr plan = filtered(leaf(PlanNode::Kind::kSource, source.name, source.schema), {checked_call("is not null", {time})});
+  for (const ExpressionPtr& filter : scan.needed.filters) plan = filtered(plan, {filter});
+  SelectRows nth{.plan = mapped(plan, {time}, {"time"}), .names = {"time"}, .order = {{0, order}}, .is_ordered = true};
+  nth.limit = 1;
+  nth.offset = limit->count - 1;
+  return LatestRows{std::move(nth), is_by_timestamp, order.has_nulls_first};
+}
+
 }  // namespace
 
-streams::ScanRange scan_range_of(const KeyCondition& condition, const columnar::Schema& schema) {
-  const ValueRange partition = value_range_of(condition, schema, hidden_column(schema, streams::HiddenColumn::kPartition));
-  const ValueRange offset = value_range_of(condition, schema, hidden_column(schema, streams::HiddenColumn::kOffset));
-  const ValueRange timestamp = value_range_of(condition, schema, hidden_column(schema, streams::HiddenColumn::kTimestamp));
+streams::ScanRange ScanBounds::range() const {
   if (partition.is_empty() || offset.is_empty() || timestamp.is_empty()) return {.end = 0};
   streams::ScanRange range;
   if (partition.low == partition.high) range.partition = partition.low;
@@ -61,12 +64,28 @@ streams::ScanRange scan_range_of(const KeyCondition& condition, const columnar::
   return range;
 }
 
-streams::ScanRange scan_range_of(const AccessPlan& plan, const streams::SourceDefinition& source) {
-  KeyCondition any{.kind = KeyCondition::Kind::kOr};
-  for (const AccessPlan::Scan& scan : plan.scans) {
-    if (scan.source == source.name) any.operands.push_back(scan.needed.condition);
+ScanBounds scan_bounds_of(const KeyCondition& condition, const columnar::Schema& schema, std::optional<size_t> time_column) {
+  using enum streams::HiddenColumn;
+  const auto of = [&](streams::HiddenColumn column) { return value_range_of(condition, schema, hidden_column(schema, column)); };
+  return {of(kPartition), of(kOffset), of(kTimestamp),
+          time_column ? value_range_of(condition, schema, *time_column) : ValueRange()};
+}
+
+std::vector<SourceScan> plan_source_scans(const SelectRows& query, std::span<const streams::SourceDefinition> sources) {
+  const AccessPlan plan = plan_access(query);
+  std::vector<SourceScan> scans;
+  for (const streams::SourceDefinition& source : sources) {
+    KeyCondition any{.kind = KeyCondition::Kind::kOr};
+    std::optional<LatestRows> latest;
+    for (const AccessPlan::Scan& scan : plan.scans) {
+      if (scan.source != source.name) continue;
+      latest = any.operands.empty() ? latest_rows_of(scan, source) : std::nullopt;
+      any.operands.push_back(scan.needed.condition);
+    }
+    WEIR_ASSERT(!any.operands.empty(), source.name);
+    scans.push_back({scan_bounds_of(any, *source.schema, source.time_column), std::move(latest)});
   }
-  return any.operands.empty() ? streams::ScanRange() : scan_range_of(any, *source.schema);
+  return scans;
 }
 
 }  // namespace weir::sql

@@ -5,7 +5,7 @@
 namespace weir::sql {
 namespace {
 
-// "partition offset..end since" for the source `e`, with the start in seconds before now().
+// "partition offset..end since" for the source `e`, with the start in seconds before now(), and "latest N" for a limit.
 std::string scanned_part(std::string_view query) {
   constexpr int64_t kNowSeconds = 1'700'000'000;
   Catalog catalog;
@@ -16,10 +16,12 @@ std::string scanned_part(std::string_view query) {
   const auto select = prepare(query, catalog, nullptr, kNowSeconds * 1'000'000);
   if (!prepared || !select) return std::string((prepared ? select : prepared).error().message());
   const streams::SourceDefinition& source = std::get<CreateSource>(prepared->front().what).source;
-  const streams::ScanRange range = scan_range_of(plan_access(std::get<SelectRows>(select->front().what)), source);
+  const SourceScan scan = plan_source_scans(std::get<SelectRows>(select->front().what), {&source, 1}).front();
+  const streams::ScanRange range = scan.bounds.range();
   const auto shown = [](const std::optional<int64_t>& value) { return value ? std::to_string(*value) : "-"; };
   return shown(range.partition) + " " + shown(range.offset) + ".." + shown(range.end) + " " +
-         shown(range.since_ms.transform([&](int64_t ms) { return kNowSeconds - ms / 1000; }));
+         shown(range.since_ms.transform([&](int64_t ms) { return kNowSeconds - ms / 1000; })) +
+         (scan.latest ? " latest " + std::to_string(scan.latest->nth_time.offset + 1) : "");
 }
 
 // Property: the scan skips only records that WHERE excludes. Fails if a bound is taken from one side of OR, or is rounded past
@@ -55,6 +57,15 @@ TEST(ScanRanges, follow_the_plan) {
         "SELECT coalesce(at, now()) AS at FROM other LEFT JOIN v USING (a)",
         "SELECT window_end AS at, count(*) FROM SESSION(e, _timestamp, INTERVAL '1 minute') GROUP BY window_start, window_end"})
     EXPECT_EQ(part_of(whole), "- -..- -") << whole;
+}
+
+// Property: only a descending limit on the single occurrence of a source needs just the latest rows.
+TEST(ScanRanges, latest_rows) {
+  EXPECT_EQ(scanned_part("SELECT * FROM v WHERE a > 0 ORDER BY at DESC, a LIMIT 5 OFFSET 2"), "- -..- - latest 7");
+  EXPECT_EQ(scanned_part("SELECT max(at) FROM v"), "- -..- - latest 1");
+  EXPECT_EQ(scanned_part("SELECT * FROM v ORDER BY at LIMIT 5"), "- -..- -");
+  EXPECT_EQ(scanned_part("SELECT * FROM v JOIN other USING (a) ORDER BY at DESC LIMIT 5"), "- -..- -");
+  EXPECT_EQ(scanned_part("SELECT * FROM v UNION ALL SELECT * FROM v ORDER BY at DESC LIMIT 5"), "- -..- -");
 }
 
 }  // namespace
