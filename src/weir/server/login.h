@@ -33,7 +33,7 @@ struct RequestInfo;
 struct Services;
 
 // The cluster's credentials, plus the listener's static users for PLAIN.
-class ListenerCredentials final : public auth::Credentials {
+class ListenerCredentials : public auth::Credentials {
  public:
   ListenerCredentials(const auth::Credentials& cluster, const auth::PlainUsers& static_users)
       : cluster_(cluster), static_users_(static_users) {}
@@ -54,7 +54,7 @@ class ListenerCredentials final : public auth::Credentials {
   }
   std::optional<auth::TokenLogin> token(std::string_view id) const override { return cluster_.token(id); }
 
- private:
+ protected:
   const auth::Credentials& cluster_;
   const auth::PlainUsers& static_users_;
 };

@@ -13,7 +13,7 @@ ConfiguredKeys derive_configured_keys(const auth::PlainUsers& users, ConfiguredK
 
 ConfiguredKeys ServiceCredentials::configured_mock_keys() const {
   ConfiguredKeys mock_keys;
-  for (const auto& [user, password] : configured_) mock_keys.emplace(user, auth::keys_or_mock(cluster_, Hash::kSha256, user));
+  for (const auto& [user, password] : static_users_) mock_keys.emplace(user, auth::keys_or_mock(cluster_, Hash::kSha256, user));
   return mock_keys;
 }
 
@@ -21,11 +21,6 @@ std::optional<auth::ScramKeys> ServiceCredentials::scram_keys(Hash hash, std::st
   if (auto stored = cluster_.scram_keys(hash, user)) return stored;
   const auto found = keys_.find(user);
   return hash != Hash::kSha256 || found == keys_.end() ? std::nullopt : std::optional(found->second);
-}
-
-std::optional<auth::Secret> ServiceCredentials::plain_password(std::string_view user) const {
-  const auto found = configured_.find(user);
-  return found == configured_.end() ? cluster_.plain_password(user) : std::optional(found->second);
 }
 
 }  // namespace weir::node

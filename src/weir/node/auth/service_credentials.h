@@ -10,6 +10,7 @@
 
 #include "weir/auth/credentials.h"
 #include "weir/auth/jaas.h"
+#include "weir/server/login.h"
 
 namespace weir::node {
 
@@ -18,13 +19,12 @@ using ConfiguredKeys = std::map<std::string, auth::ScramKeys, std::less<>>;
 // Derives keys with the salts and iteration counts of `mock_keys`. Takes milliseconds per user: call it through Offload.
 ConfiguredKeys derive_configured_keys(const auth::PlainUsers& users, ConfiguredKeys mock_keys);
 
-class ServiceCredentials final : public auth::Credentials {
+class ServiceCredentials final : public server::ListenerCredentials {
  public:
   // Both arguments outlive the object.
-  ServiceCredentials(const auth::Credentials& cluster, const auth::PlainUsers& configured)
-      : cluster_(cluster), configured_(configured) {}
+  using ListenerCredentials::ListenerCredentials;
 
-  const auth::PlainUsers& configured() const { return configured_; }
+  const auth::PlainUsers& configured() const { return static_users_; }
   // Returns the mock SCRAM-SHA-256 keys of the configured users. The real keys reuse these salts, so that clients see no change
   // after set_keys().
   ConfiguredKeys configured_mock_keys() const;
@@ -33,19 +33,8 @@ class ServiceCredentials final : public auth::Credentials {
 
   // A credential stored in the cluster takes precedence over a configured user of the same name.
   std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override;
-  std::optional<auth::Secret> plain_password(std::string_view user) const override;
-  std::optional<Uuid> user_id(std::string_view user) const override {
-    return configured_.contains(user) ? std::optional(kZeroUuid) : cluster_.user_id(user);
-  }
-  Bytes server_secret() const override { return cluster_.server_secret(); }
-  auth::ScramParameters mock_parameters(auth::Hash hash, std::string_view start_name) const override {
-    return cluster_.mock_parameters(hash, start_name);
-  }
-  std::optional<auth::TokenLogin> token(std::string_view id) const override { return cluster_.token(id); }
 
  private:
-  const auth::Credentials& cluster_;
-  const auth::PlainUsers& configured_;
   ConfiguredKeys keys_;
 };
 
