@@ -46,7 +46,7 @@ void write_owned(Rows& rows, const std::vector<OwnedUnit<TopicPartition>>& held)
 struct Applier {
   State& group;
 
-  void operator()(const modern::Change<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>& change) const {
+  void operator()(const EpochRecord& change) const {
     if (!change.value) {
       State none;
       none.id = group.id;
@@ -57,12 +57,8 @@ struct Applier {
     group.epoch = change.value->epoch;
     group.metadata_hash = change.value->metadata_hash;
   }
-  void operator()(const modern::Change<protocol::ConsumerGroupPartitionMetadataKey,
-                                       protocol::ConsumerGroupPartitionMetadataValue>& change) const {
-    group.has_topic_list = change.value.has_value();
-  }
-  void operator()(
-      const modern::Change<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>& change) const {
+  void operator()(const TopicListRecord& change) const { group.has_topic_list = change.value.has_value(); }
+  void operator()(const MemberRecord& change) const {
     const std::string& id = change.key.member_id;
     if (!change.value) {
       if (const Member* leaving = group.member(id)) disown(group, *leaving);
@@ -92,21 +88,18 @@ struct Applier {
     }
     group.put(std::move(member));
   }
-  void operator()(const modern::Change<protocol::ConsumerGroupTargetAssignmentMetadataKey,
-                                       protocol::ConsumerGroupTargetAssignmentMetadataValue>& change) const {
+  void operator()(const TargetEpochRecord& change) const {
     group.target_epoch = change.value ? change.value->assignment_epoch : modern::kFirstEpoch;
     group.target_time = change.value ? change.value->assignment_timestamp : 0;
   }
-  void operator()(const modern::Change<protocol::ConsumerGroupTargetAssignmentMemberKey,
-                                       protocol::ConsumerGroupTargetAssignmentMemberValue>& change) const {
+  void operator()(const TargetRecord& change) const {
     if (!change.value) {
       group.targets.erase(change.key.member_id);
     } else {
       group.targets.insert_or_assign(change.key.member_id, modern::flatten(change.value->topic_partitions));
     }
   }
-  void operator()(const modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey,
-                                       protocol::ConsumerGroupCurrentMemberAssignmentValue>& change) const {
+  void operator()(const AssignedRecord& change) const {
     if (!change.value && group.member(change.key.member_id) == nullptr) return;
     Member& member = group.at(change.key.member_id);
     disown(group, member);
@@ -120,8 +113,7 @@ struct Applier {
     member.assignment.revoking = owned_units(value.partitions_pending_revocation, value.member_epoch);
     own(group, member);
   }
-  void operator()(const modern::Change<protocol::ConsumerGroupRegularExpressionKey,
-                                       protocol::ConsumerGroupRegularExpressionValue>& change) const {
+  void operator()(const PatternRecord& change) const {
     if (!change.value) {
       group.patterns.erase(change.key.regular_expression);
       return;
@@ -132,19 +124,12 @@ struct Applier {
   }
 };
 
-// Returns the tombstone for `key`.
-template <typename Key, typename Value>
-Record tombstone_of(Key key) {
-  return modern::Change<Key, Value>{std::move(key), std::nullopt};
-}
-
 }  // namespace
 
 void apply(State& group, const Record& record) { std::visit(Applier{group}, record); }
 
 Record epoch_record(const std::string& group, int32_t epoch, int64_t metadata_hash) {
-  return modern::Change<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>{
-      {.group_id = group}, protocol::ConsumerGroupMetadataValue{.epoch = epoch, .metadata_hash = metadata_hash}};
+  return EpochRecord{{.group_id = group}, protocol::ConsumerGroupMetadataValue{.epoch = epoch, .metadata_hash = metadata_hash}};
 }
 
 Record member_metadata_record(const std::string& group, const MemberMetadata& member) {
@@ -163,19 +148,17 @@ Record member_metadata_record(const std::string& group, const MemberMetadata& me
     classic.session_timeout_ms = member.classic->session_timeout_ms;
     for (const group::Protocol& one : member.classic->protocols) classic.supported_protocols.push_back({one.name, one.metadata});
   }
-  return modern::Change<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>{
-      {.group_id = group, .member_id = member.id}, std::move(value)};
+  return MemberRecord{{.group_id = group, .member_id = member.id}, std::move(value)};
 }
 
 Record target_record(const std::string& group, const std::string& member, const Partitions& target) {
   protocol::ConsumerGroupTargetAssignmentMemberValue value;
   value.topic_partitions = modern::by_topic<std::decay_t<decltype(value.topic_partitions[0])>>(target);
-  return modern::Change<protocol::ConsumerGroupTargetAssignmentMemberKey, protocol::ConsumerGroupTargetAssignmentMemberValue>{
-      {.group_id = group, .member_id = member}, std::move(value)};
+  return TargetRecord{{.group_id = group, .member_id = member}, std::move(value)};
 }
 
 Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs timestamp) {
-  return modern::Change<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>{
+  return TargetEpochRecord{
       {.group_id = group},
       protocol::ConsumerGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = timestamp}};
 }
@@ -187,43 +170,31 @@ Record assignment_record(const std::string& group, const std::string& member, co
   value.state = static_cast<int8_t>(assignment.state);
   write_owned(value.assigned_partitions, assignment.owned);
   write_owned(value.partitions_pending_revocation, assignment.revoking);
-  return modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>{
-      {.group_id = group, .member_id = member}, std::move(value)};
+  return AssignedRecord{{.group_id = group, .member_id = member}, std::move(value)};
 }
 
 Record pattern_record(const std::string& group, const std::string& pattern, const ResolvedPattern& matched) {
-  return modern::Change<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>{
-      {.group_id = group, .regular_expression = pattern},
-      protocol::ConsumerGroupRegularExpressionValue{
-          .topics = matched.topics, .version = matched.version, .timestamp = matched.resolved_at}};
+  return PatternRecord{{.group_id = group, .regular_expression = pattern},
+                       protocol::ConsumerGroupRegularExpressionValue{
+                           .topics = matched.topics, .version = matched.version, .timestamp = matched.resolved_at}};
 }
 
 void add_member_tombstones(Records& records, const std::string& group, const std::string& member) {
-  records.push_back(
-      tombstone_of<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>(
-          {.group_id = group, .member_id = member}));
-  records.push_back(
-      tombstone_of<protocol::ConsumerGroupTargetAssignmentMemberKey, protocol::ConsumerGroupTargetAssignmentMemberValue>(
-          {.group_id = group, .member_id = member}));
-  records.push_back(tombstone_of<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>(
-      {.group_id = group, .member_id = member}));
+  records.push_back(AssignedRecord{{.group_id = group, .member_id = member}, std::nullopt});
+  records.push_back(TargetRecord{{.group_id = group, .member_id = member}, std::nullopt});
+  records.push_back(MemberRecord{{.group_id = group, .member_id = member}, std::nullopt});
 }
 
 void add_pattern_tombstone(Records& records, const std::string& group, const std::string& pattern) {
-  records.push_back(tombstone_of<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>(
-      {.group_id = group, .regular_expression = pattern}));
+  records.push_back(PatternRecord{{.group_id = group, .regular_expression = pattern}, std::nullopt});
 }
 
 void add_group_tombstones(Records& records, const State& group) {
   for (const auto& [id, member] : group.members) add_member_tombstones(records, group.id, id);
-  records.push_back(
-      tombstone_of<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>(
-          {.group_id = group.id}));
+  records.push_back(TargetEpochRecord{{.group_id = group.id}, std::nullopt});
   for (const auto& [pattern, matched] : group.patterns) add_pattern_tombstone(records, group.id, pattern);
-  records.push_back(tombstone_of<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>(
-      {.group_id = group.id}));
-  records.push_back(
-      tombstone_of<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>({.group_id = group.id}));
+  records.push_back(TopicListRecord{{.group_id = group.id}, std::nullopt});
+  records.push_back(EpochRecord{{.group_id = group.id}, std::nullopt});
 }
 
 }  // namespace weir::coordinator::consumer

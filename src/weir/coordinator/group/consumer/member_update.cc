@@ -85,8 +85,7 @@ void MemberUpdate::bump_epoch(int64_t metadata_hash) {
   ++epoch_;
   records_.push_back(epoch_record(group_.id, epoch_, metadata_hash));
   if (!group_.has_topic_list) return;
-  records_.push_back(modern::Change<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>{
-      {.group_id = group_.id}, std::nullopt});
+  records_.push_back(TopicListRecord{{.group_id = group_.id}, std::nullopt});
 }
 
 // Deletes the member's previous pattern if no other member uses it.

@@ -73,14 +73,19 @@ struct State : modern::Group<Member> {
   }
 };
 
-using Record = std::variant<
-    modern::Change<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>,
-    modern::Change<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>,
-    modern::Change<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>,
-    modern::Change<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>,
-    modern::Change<protocol::ConsumerGroupTargetAssignmentMemberKey, protocol::ConsumerGroupTargetAssignmentMemberValue>,
-    modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>,
-    modern::Change<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>>;
+using EpochRecord = modern::Change<protocol::ConsumerGroupMetadataKey, protocol::ConsumerGroupMetadataValue>;
+using TopicListRecord =
+    modern::Change<protocol::ConsumerGroupPartitionMetadataKey, protocol::ConsumerGroupPartitionMetadataValue>;
+using MemberRecord = modern::Change<protocol::ConsumerGroupMemberMetadataKey, protocol::ConsumerGroupMemberMetadataValue>;
+using TargetEpochRecord =
+    modern::Change<protocol::ConsumerGroupTargetAssignmentMetadataKey, protocol::ConsumerGroupTargetAssignmentMetadataValue>;
+using TargetRecord =
+    modern::Change<protocol::ConsumerGroupTargetAssignmentMemberKey, protocol::ConsumerGroupTargetAssignmentMemberValue>;
+using AssignedRecord =
+    modern::Change<protocol::ConsumerGroupCurrentMemberAssignmentKey, protocol::ConsumerGroupCurrentMemberAssignmentValue>;
+using PatternRecord = modern::Change<protocol::ConsumerGroupRegularExpressionKey, protocol::ConsumerGroupRegularExpressionValue>;
+using Record =
+    std::variant<EpochRecord, TopicListRecord, MemberRecord, TargetEpochRecord, TargetRecord, AssignedRecord, PatternRecord>;
 using Records = std::vector<Record>;
 
 // Applies a record. No other function modifies a group.

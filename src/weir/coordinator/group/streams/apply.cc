@@ -49,13 +49,10 @@ void write_owned(Rows& rows, Role role, const std::vector<OwnedUnit<AssignedTask
   }
 }
 
-template <typename Key, typename Value>
-using Change = modern::Change<Key, Value>;
-
 struct Applier {
   State& group;
 
-  void operator()(const Change<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>& change) const {
+  void operator()(const EpochRecord& change) const {
     if (!change.value) {
       State none;
       none.id = group.id;
@@ -71,8 +68,7 @@ struct Applier {
     if (!change.value->last_assignment_configs) return;
     for (const auto& one : *change.value->last_assignment_configs) group.assignor_options.insert_or_assign(one.key, one.value);
   }
-  void operator()(
-      const Change<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>& change) const {
+  void operator()(const MemberRecord& change) const {
     const std::string& id = change.key.member_id;
     const Member* const known = group.member(id);
     if (known != nullptr) release_tasks(group, *known);
@@ -93,13 +89,11 @@ struct Applier {
     claim_tasks(group, member);
     group.put(std::move(member));
   }
-  void operator()(const Change<protocol::StreamsGroupTargetAssignmentMetadataKey,
-                               protocol::StreamsGroupTargetAssignmentMetadataValue>& change) const {
+  void operator()(const TargetEpochRecord& change) const {
     group.target_epoch = change.value ? change.value->assignment_epoch : modern::kFirstEpoch;
     group.target_time = change.value ? change.value->assignment_timestamp : 0;
   }
-  void operator()(const Change<protocol::StreamsGroupTargetAssignmentMemberKey,
-                               protocol::StreamsGroupTargetAssignmentMemberValue>& change) const {
+  void operator()(const TargetRecord& change) const {
     if (!change.value) {
       group.targets.erase(change.key.member_id);
       return;
@@ -110,8 +104,7 @@ struct Applier {
     add_tasks(target, Role::kWarmup, change.value->warmup_tasks);
     group.targets.insert_or_assign(change.key.member_id, sorted(std::move(target)));
   }
-  void operator()(const Change<protocol::StreamsGroupCurrentMemberAssignmentKey,
-                               protocol::StreamsGroupCurrentMemberAssignmentValue>& change) const {
+  void operator()(const AssignedRecord& change) const {
     if (!change.value && group.member(change.key.member_id) == nullptr) return;
     Member& member = group.at(change.key.member_id);
     release_tasks(group, member);
@@ -131,15 +124,8 @@ struct Applier {
     std::ranges::sort(member.assignment.revoking, {}, &OwnedUnit<AssignedTask>::unit);
     claim_tasks(group, member);
   }
-  void operator()(const Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>& change) const {
-    group.topology = change.value;
-  }
+  void operator()(const TopologyRecord& change) const { group.topology = change.value; }
 };
-
-template <typename Key, typename Value>
-Record tombstone_of(Key key) {
-  return Change<Key, Value>{std::move(key), std::nullopt};
-}
 
 }  // namespace
 
@@ -163,7 +149,7 @@ Record epoch_record(const std::string& group, const EpochFields& fields) {
   value.failed_description_topology_epoch = fields.description_epochs.failed;
   value.last_assignment_configs.emplace();
   for (const auto& [key, option] : fields.assignor_options) value.last_assignment_configs->push_back({key, option});
-  return Change<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>{{.group_id = group}, std::move(value)};
+  return EpochRecord{{.group_id = group}, std::move(value)};
 }
 
 Record member_metadata_record(const std::string& group, const MemberMetadata& member) {
@@ -177,8 +163,7 @@ Record member_metadata_record(const std::string& group, const MemberMetadata& me
   value.process_id = member.process_id;
   if (member.endpoint) value.user_endpoint = {.host = member.endpoint->host, .port = member.endpoint->port};
   for (const auto& [key, tag] : member.tags) value.client_tags.push_back({key, tag});
-  return Change<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>{
-      {.group_id = group, .member_id = member.id}, std::move(value)};
+  return MemberRecord{{.group_id = group, .member_id = member.id}, std::move(value)};
 }
 
 Record target_record(const std::string& group, const std::string& member, const AssignedTasks& target) {
@@ -187,12 +172,11 @@ Record target_record(const std::string& group, const std::string& member, const 
   value.active_tasks = by_subtopology<Value::TaskIds>(target, Role::kActive);
   value.standby_tasks = by_subtopology<Value::TaskIds>(target, Role::kStandby);
   value.warmup_tasks = by_subtopology<Value::TaskIds>(target, Role::kWarmup);
-  return Change<protocol::StreamsGroupTargetAssignmentMemberKey, Value>{{.group_id = group, .member_id = member},
-                                                                        std::move(value)};
+  return TargetRecord{{.group_id = group, .member_id = member}, std::move(value)};
 }
 
 Record target_epoch_record(const std::string& group, int32_t epoch, TimestampMs timestamp) {
-  return Change<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>{
+  return TargetEpochRecord{
       {.group_id = group},
       protocol::StreamsGroupTargetAssignmentMetadataValue{.assignment_epoch = epoch, .assignment_timestamp = timestamp}};
 }
@@ -208,32 +192,24 @@ Record assignment_record(const std::string& group, const std::string& member, co
   write_owned(value.active_tasks_pending_revocation, Role::kActive, assignment.revoking);
   write_owned(value.standby_tasks_pending_revocation, Role::kStandby, assignment.revoking);
   write_owned(value.warmup_tasks_pending_revocation, Role::kWarmup, assignment.revoking);
-  return Change<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>{
-      {.group_id = group, .member_id = member}, std::move(value)};
+  return AssignedRecord{{.group_id = group, .member_id = member}, std::move(value)};
 }
 
 Record topology_record(const std::string& group, Topology topology) {
-  return Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>{{.group_id = group}, std::move(topology)};
+  return TopologyRecord{{.group_id = group}, std::move(topology)};
 }
 
 void add_member_tombstones(Records& records, const std::string& group, const std::string& member) {
-  records.push_back(
-      tombstone_of<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>(
-          {.group_id = group, .member_id = member}));
-  records.push_back(
-      tombstone_of<protocol::StreamsGroupTargetAssignmentMemberKey, protocol::StreamsGroupTargetAssignmentMemberValue>(
-          {.group_id = group, .member_id = member}));
-  records.push_back(tombstone_of<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>(
-      {.group_id = group, .member_id = member}));
+  records.push_back(AssignedRecord{{.group_id = group, .member_id = member}, std::nullopt});
+  records.push_back(TargetRecord{{.group_id = group, .member_id = member}, std::nullopt});
+  records.push_back(MemberRecord{{.group_id = group, .member_id = member}, std::nullopt});
 }
 
 void add_group_tombstones(Records& records, const State& group) {
   for (const auto& [id, member] : group.members) add_member_tombstones(records, group.id, id);
-  records.push_back(
-      tombstone_of<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>(
-          {.group_id = group.id}));
-  records.push_back(tombstone_of<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>({.group_id = group.id}));
-  records.push_back(tombstone_of<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>({.group_id = group.id}));
+  records.push_back(TargetEpochRecord{{.group_id = group.id}, std::nullopt});
+  records.push_back(EpochRecord{{.group_id = group.id}, std::nullopt});
+  records.push_back(TopologyRecord{{.group_id = group.id}, std::nullopt});
 }
 
 }  // namespace weir::coordinator::streams

@@ -73,13 +73,16 @@ struct State : modern::Group<Member, AssignedTasks> {
   bool is_owned_by_other(const AssignedTask& assigned, std::string_view member, std::string_view process) const;
 };
 
-using Record = std::variant<
-    modern::Change<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>,
-    modern::Change<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>,
-    modern::Change<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>,
-    modern::Change<protocol::StreamsGroupTargetAssignmentMemberKey, protocol::StreamsGroupTargetAssignmentMemberValue>,
-    modern::Change<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>,
-    modern::Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>>;
+using EpochRecord = modern::Change<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>;
+using MemberRecord = modern::Change<protocol::StreamsGroupMemberMetadataKey, protocol::StreamsGroupMemberMetadataValue>;
+using TargetEpochRecord =
+    modern::Change<protocol::StreamsGroupTargetAssignmentMetadataKey, protocol::StreamsGroupTargetAssignmentMetadataValue>;
+using TargetRecord =
+    modern::Change<protocol::StreamsGroupTargetAssignmentMemberKey, protocol::StreamsGroupTargetAssignmentMemberValue>;
+using AssignedRecord =
+    modern::Change<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>;
+using TopologyRecord = modern::Change<protocol::StreamsGroupTopologyKey, protocol::StreamsGroupTopologyValue>;
+using Record = std::variant<EpochRecord, MemberRecord, TargetEpochRecord, TargetRecord, AssignedRecord, TopologyRecord>;
 using Records = std::vector<Record>;
 
 // Applies a record. No other function modifies a group.
