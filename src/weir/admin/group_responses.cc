@@ -17,27 +17,28 @@ Group* accepted_group(GroupsByName& groups, const std::string& name, ErrorCode c
   return nullptr;
 }
 
-template <typename Described>
-Group* described_group(GroupsByName& groups, const Described& described) {
-  Group* const group = accepted_group(groups, described.group_id, described.error_code);
-  if (group == nullptr) return nullptr;
-  group->has_members = true;
-  group->state = described.group_state;
-  if constexpr (requires { described.group_epoch; }) group->epoch = described.group_epoch;
-  if constexpr (requires { described.assignor_name; })
-    group->assignor = std::optional<std::string>(described.assignor_name).value_or("");
-  return group;
-}
-
-template <typename Described>
-client::GroupMember& add_member(Group& group, const Described& described) {
-  client::GroupMember& member = group.members.emplace_back();
-  member.id = described.member_id;
-  member.client_id = described.client_id;
-  member.host = described.client_host.substr(described.client_host.starts_with('/') ? 1 : 0);
-  if constexpr (requires { described.member_epoch; }) member.epoch = described.member_epoch;
-  if constexpr (requires { described.instance_id; }) member.instance_id = described.instance_id;
-  return member;
+// `assign(member, described_group, described_member)` sets what depends on the type of the group.
+template <typename Response, typename Assign>
+void apply_descriptions(const Response& response, GroupsByName& groups, const Assign& assign) {
+  for (const auto& described : response.groups) {
+    Group* const group = accepted_group(groups, described.group_id, described.error_code);
+    if (group == nullptr) continue;
+    group->has_members = true;
+    group->state = described.group_state;
+    if constexpr (requires { described.group_epoch; }) group->epoch = described.group_epoch;
+    if constexpr (requires { described.protocol_data; }) group->assignor = described.protocol_data;
+    if constexpr (requires { described.assignor_name; })
+      group->assignor = std::optional<std::string>(described.assignor_name).value_or("");
+    for (const auto& one : described.members) {
+      client::GroupMember& member = group->members.emplace_back();
+      member.id = one.member_id;
+      member.client_id = one.client_id;
+      member.host = one.client_host.substr(one.client_host.starts_with('/') ? 1 : 0);
+      if constexpr (requires { one.member_epoch; }) member.epoch = one.member_epoch;
+      if constexpr (requires { one.instance_id; }) member.instance_id = one.instance_id;
+      assign(member, described, one);
+    }
+  }
 }
 
 template <typename Assignment>
@@ -80,54 +81,33 @@ bool add_committed(Group& group, const PartitionKey& key, Offset offset, ErrorCo
 }  // namespace
 
 void apply_response(const protocol::DescribeGroupsResponse& response, GroupsByName& groups) {
-  for (const auto& described : response.groups) {
-    Group* const group = described_group(groups, described);
-    if (group == nullptr) continue;
-    group->assignor = described.protocol_data;
-    for (const auto& one : described.members) {
-      client::GroupMember& member = add_member(*group, one);
-      member.instance_id = one.group_instance_id;
-      if (described.protocol_type != "consumer") continue;  // the assignments of Kafka Connect have another format
-      member.assigned = client::group::decode_assignment(one.member_assignment).value_or(client::PartitionSet());
-      member.target = member.assigned;
-    }
-  }
+  apply_descriptions(response, groups, [](client::GroupMember& member, const auto& group, const auto& one) {
+    member.instance_id = one.group_instance_id;
+    if (group.protocol_type != "consumer") return;  // the assignments of Kafka Connect have another format
+    member.assigned = client::group::decode_assignment(one.member_assignment).value_or(client::PartitionSet());
+    member.target = member.assigned;
+  });
 }
 
 void apply_response(const protocol::ConsumerGroupDescribeResponse& response, GroupsByName& groups) {
-  for (const auto& described : response.groups) {
-    Group* const group = described_group(groups, described);
-    if (group == nullptr) continue;
-    for (const auto& one : described.members) {
-      client::GroupMember& member = add_member(*group, one);
-      member.assigned = assigned_partitions(one.assignment);
-      member.target = assigned_partitions(one.target_assignment);
-    }
-  }
+  apply_descriptions(response, groups, [](client::GroupMember& member, const auto& /*group*/, const auto& one) {
+    member.assigned = assigned_partitions(one.assignment);
+    member.target = assigned_partitions(one.target_assignment);
+  });
 }
 
 void apply_response(const protocol::ShareGroupDescribeResponse& response, GroupsByName& groups) {
-  for (const auto& described : response.groups) {
-    Group* const group = described_group(groups, described);
-    if (group == nullptr) continue;
-    for (const auto& one : described.members) {
-      client::GroupMember& member = add_member(*group, one);
-      member.assigned = assigned_partitions(one.assignment);
-      member.target = member.assigned;
-    }
-  }
+  apply_descriptions(response, groups, [](client::GroupMember& member, const auto& /*group*/, const auto& one) {
+    member.assigned = assigned_partitions(one.assignment);
+    member.target = member.assigned;
+  });
 }
 
 void apply_response(const protocol::StreamsGroupDescribeResponse& response, GroupsByName& groups) {
-  for (const auto& described : response.groups) {
-    Group* const group = described_group(groups, described);
-    if (group == nullptr) continue;
-    for (const auto& one : described.members) {
-      client::GroupMember& member = add_member(*group, one);
-      member.assigned = task_partitions(described, one.assignment);
-      member.target = task_partitions(described, one.target_assignment);
-    }
-  }
+  apply_descriptions(response, groups, [](client::GroupMember& member, const auto& group, const auto& one) {
+    member.assigned = task_partitions(group, one.assignment);
+    member.target = task_partitions(group, one.target_assignment);
+  });
 }
 
 void apply_response(const protocol::OffsetFetchResponse& response, GroupsByName& groups) {
