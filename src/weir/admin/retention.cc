@@ -1,12 +1,12 @@
 #include "weir/admin/retention.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/retention_readers.h"
 
 namespace weir::admin {
@@ -17,8 +17,7 @@ constexpr int64_t kTrailingMarkerOffsets = 1;
 
 int64_t limit_of(const Options& options, std::string_view name) {
   const auto found = options.find(name);
-  int64_t limit = -1;
-  if (found != options.end()) std::from_chars(found->second.data(), found->second.data() + found->second.size(), limit);
+  const int64_t limit = found == options.end() ? -1 : parse_prefix<int64_t>(found->second, -1);
   return limit < 0 ? -1 : limit;
 }
 

@@ -1,7 +1,6 @@
 #include "weir/admin/tier_health.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
@@ -9,6 +8,7 @@
 
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/client/admin.h"
 #include "weir/protocol/weir/tier_state.h"
 
@@ -49,7 +49,7 @@ struct StalledUploads {
 bool is_upload_late(Duration waiting, const Options& options) {
   int64_t interval_ms = 30'000;
   if (const auto found = options.find("remote.log.manager.task.interval.ms"); found != options.end())
-    std::from_chars(found->second.data(), found->second.data() + found->second.size(), interval_ms);
+    interval_ms = parse_prefix(found->second, interval_ms);
   return waiting >= kUploadLagMin && waiting / 1ms / kTaskIntervalsBehindMax >= interval_ms;
 }
 
@@ -81,8 +81,7 @@ Task<Result<std::optional<Error>>> read_save_error(client::Cluster* cluster) {
   const auto found = std::ranges::find(entries, kTierSaveErrorKey, &client::ConfigEntry::name);
   if (found == entries.end() || !found->value) co_return std::optional<Error>();
   const std::string& text = *found->value;
-  std::underlying_type_t<ErrorCode> code = 0;
-  std::from_chars(text.data(), text.data() + text.size(), code);
+  const auto code = parse_prefix<std::underlying_type_t<ErrorCode>>(text);
   co_return std::optional(Error(static_cast<ErrorCode>(code), text.substr(text.find(' ') + 1)));
 }
 

@@ -1,11 +1,10 @@
 #include "weir/auth/scram.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
 #include "weir/auth/scram_proof.h"
 #include "weir/base/assert.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 
@@ -230,8 +229,7 @@ Result<ScramProof> make_scram_proof(Hash hash, const Secret& password, const Scr
   const std::optional<std::string_view> salt_text = parts.value('s');
   const std::optional<std::string_view> count = parts.value('i');
   const std::optional<Bytes> salt = salt_text ? base64_decode(*salt_text) : std::nullopt;
-  int32_t iterations = 0;
-  if (count) std::from_chars(count->data(), count->data() + count->size(), iterations);
+  const auto iterations = parse_prefix<int32_t>(count.value_or(""));
   if (!nonce || !nonce->starts_with(exchange.client_nonce) || nonce->size() == exchange.client_nonce.size() || !salt ||
       iterations < 1 || iterations > kClientIterationsMax) {
     return scram_failed("malformed SCRAM server-first-message");

@@ -1,13 +1,13 @@
 #include "weir/backup/sql_reader.h"
 
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/chain/topic_log.h"
 #include "weir/engine/failover/directory_export.h"
 #include "weir/engine/topic_names.h"
@@ -169,8 +169,7 @@ class SqlReader {
         WEIR_CO_TRY(snapshot_.catalog, engine::parse_catalog(body));
         snapshot_.catalog.revision = 0;
       } else if (kind == engine::ExportFrame::kJob) {
-        uint64_t job = 0;
-        std::from_chars(body.data(), body.data() + body.size(), job);
+        const auto job = parse_prefix<uint64_t>(body);
         WEIR_CO_CHECK(co_await begin_file(job));
       } else if (kind == engine::ExportFrame::kData && file_ != nullptr) {
         buffer_ = body;

@@ -1,7 +1,6 @@
 #include "weir/backup/target_check.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -9,6 +8,7 @@
 
 #include "weir/admin/group_requests.h"
 #include "weir/base/amounts.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/retention_readers.h"
 #include "weir/client/admin_cluster.h"
 #include "weir/command/words.h"
@@ -116,8 +116,7 @@ class TargetCheck {
     for (const TopicConfigs& options : broker_options_) {
       const auto found = options.find(name);
       if (found == options.end()) continue;
-      uint64_t value = UINT64_MAX;
-      std::from_chars(found->second.data(), found->second.data() + found->second.size(), value);
+      const auto value = parse_prefix<uint64_t>(found->second, UINT64_MAX);
       limit = std::min(limit, value);
     }
     return limit;

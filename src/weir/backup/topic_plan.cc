@@ -1,13 +1,13 @@
 #include "weir/backup/topic_plan.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/weir_topics.h"
 
 namespace weir::backup {
@@ -52,12 +52,6 @@ constexpr BrokerOption kBrokerOptions[] = {
     {"retention.ms", "log.retention.hours", 3'600'000},
     {"segment.bytes", "log.segment.bytes"},
 };
-
-int64_t config_number(std::string_view value) {
-  int64_t number = 0;
-  std::from_chars(value.data(), value.data() + value.size(), number);
-  return number;
-}
 
 // Brokers report an unlimited log.retention.hours as any negative number.
 std::string normalized_config(std::string_view name, const std::string& value) {
@@ -128,7 +122,7 @@ void apply_broker_options(const std::vector<TopicConfigs>& brokers, TargetDefaul
       if (value == broker.end() || option.topic_option == resolved) continue;
       resolved = option.topic_option;
       found[std::string(resolved)].insert(option.unit == 1 ? value->second
-                                                           : std::to_string(config_number(value->second) * option.unit));
+                                                           : std::to_string(parse_prefix<int64_t>(value->second) * option.unit));
     }
   }
   for (auto& [name, values] : found) defaults[name] = std::move(values);
@@ -197,13 +191,13 @@ TopicConfigs loading_configs(const TopicPlan& plan, const TargetDefaults& defaul
     require("max.decompressed.message.bytes", unlimited, [&](const std::string& value) { return value == unlimited; });
   }
   const auto bytes = static_cast<int64_t>(records.batch_bytes_max);
-  const auto has_room = [&](const std::string& value) { return config_number(value) >= bytes; };
+  const auto has_room = [&](const std::string& value) { return parse_prefix<int64_t>(value) >= bytes; };
   constexpr int64_t kDefaultSegmentBytes = 1 << 30;
   require("max.message.bytes", std::to_string(bytes), has_room);
   require("segment.bytes", std::to_string(std::max(bytes, kDefaultSegmentBytes)), has_room);
   // Before 4.0, Kafka rejects every write if min.insync.replicas exceeds the replication factor.
   require("min.insync.replicas", std::to_string(required_replicas(plan, defaults)),
-          [&](const std::string& value) { return config_number(value) <= plan.replicas; });
+          [&](const std::string& value) { return parse_prefix<int64_t>(value) <= plan.replicas; });
   return configs;
 }
 
@@ -212,7 +206,7 @@ bool is_required_option(std::string_view name) { return is_among(kRequiredOption
 int64_t required_replicas(const TopicPlan& plan, const TargetDefaults& defaults) {
   int64_t count = 1;
   for (const std::string& value : effective_values(plan.restored, defaults, "min.insync.replicas"))
-    count = std::max(count, config_number(value));
+    count = std::max(count, parse_prefix<int64_t>(value));
   return std::min<int64_t>(count, plan.replicas);
 }
 
@@ -223,7 +217,7 @@ void describe_plan(const BackupTopic& topic, const TopicPlan& plan, const Target
                        fmt::format("the replication factor is {}; the original had {}", plan.replicas, topic.replication_factor));
   }
   if (const auto own = plan.restored.find("min.insync.replicas");
-      own != plan.restored.end() && config_number(own->second) > plan.replicas) {
+      own != plan.restored.end() && parse_prefix<int64_t>(own->second) > plan.replicas) {
     messages.notes.add(topic.name,
                        fmt::format("min.insync.replicas={} exceeds the replication factor {}", own->second, plan.replicas));
   }
@@ -242,7 +236,7 @@ void describe_plan(const BackupTopic& topic, const TopicPlan& plan, const Target
   if (std::ranges::all_of(topic.partitions, [](const BackupPartition& one) { return one.records == 0; })) return;
   if (!topic.inherited_configs) warn_about_defaults(topic, plan, defaults, messages.warnings);
   for (const std::string& value : effective_values(plan.restored, defaults, "retention.ms")) {
-    const int64_t retention_ms = config_number(value);
+    const int64_t retention_ms = parse_prefix<int64_t>(value);
     if (retention_ms < 0 || !has_policy(plan, defaults, "delete") || records.oldest_timestamp >= now_ms - retention_ms) continue;
     messages.warnings.add(topic.name,
                           fmt::format("some records are older than retention.ms={}, and can be deleted right after the restore\n"

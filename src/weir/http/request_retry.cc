@@ -1,9 +1,9 @@
 #include "weir/http/request_retry.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::http {
@@ -17,9 +17,8 @@ std::optional<TimestampMs> time_in_field(const Response& response, std::string_v
 
 Duration requested_delay(const Response& response, TimestampMs now) {
   constexpr int64_t kDelayMsMax = 86'400'000;
-  uint32_t seconds = 0;
-  if (const std::string* const text = find_field(response.fields, "Retry-After"))
-    std::from_chars(text->data(), text->data() + text->size(), seconds);
+  const std::string* const text = find_field(response.fields, "Retry-After");
+  const uint32_t seconds = text == nullptr ? 0 : parse_prefix<uint32_t>(*text);
   const std::optional<TimestampMs> until = time_in_field(response, "Retry-After");
   const int64_t delay_ms = until ? *until - time_in_field(response, "Date").value_or(now) : int64_t{seconds} * 1000;
   return std::chrono::milliseconds(std::clamp<int64_t>(delay_ms, 0, kDelayMsMax));

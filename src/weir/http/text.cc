@@ -1,8 +1,8 @@
 #include "weir/http/text.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
@@ -16,9 +16,7 @@ int quality(std::string_view text) {
   if (!text.starts_with("0")) return 1000;
   std::string digits(text.substr(std::min<size_t>(text.size(), 2), 3));
   digits.resize(3, '0');
-  int value = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  return value;
+  return parse_prefix<int>(digits);
 }
 
 // How specifically `range` matches `type`; 0 if it does not.

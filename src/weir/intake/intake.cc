@@ -1,11 +1,11 @@
 #include "weir/intake/intake.h"
 
 #include <algorithm>
-#include <charconv>
 #include <deque>
 
 #include <fmt/format.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/client/admin.h"
 #include "weir/client/find_topic.h"
@@ -188,8 +188,7 @@ Task<Result<void>> check_default_size_limit(client::Cluster* cluster, size_t byt
   const auto entries = co_await admin.describe_configs(broker, patience);
   for (const client::ConfigEntry& entry : entries.value_or(std::vector<client::ConfigEntry>())) {
     if (entry.name != "message.max.bytes" || !entry.value) continue;
-    size_t limit = SIZE_MAX;
-    std::from_chars(entry.value->data(), entry.value->data() + entry.value->size(), limit);
+    const auto limit = parse_prefix<size_t>(*entry.value, SIZE_MAX);
     if (bytes > limit) {
       co_return fail(ErrorCode::kMessageTooLarge,
                      fmt::format("the record has {} bytes, but a new topic's max.message.bytes is {}; if it is a document with "

@@ -1,9 +1,9 @@
 // The handshake: TLS negotiation, authentication and the settings of the session.
-#include <charconv>
 
 #include <fmt/core.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/terminal_text.h"
 #include "weir/mysql/connection.h"
 
@@ -31,8 +31,7 @@ int version_number(std::string_view text) {
   if (text.starts_with("5.5.5-")) text.remove_prefix(6);  // MariaDB 10 adds this for old replicas
   int version = 0;
   for (int i = 0; i < 3; ++i) {
-    uint8_t part = 0;
-    std::from_chars(text.data(), text.data() + text.size(), part);
+    const auto part = parse_prefix<uint8_t>(text);
     version = version * 100 + part;
     text.remove_prefix(text.find('.') + 1);
   }

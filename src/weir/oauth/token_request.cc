@@ -1,10 +1,10 @@
 #include "weir/oauth/token_request.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_members.h"
@@ -26,9 +26,7 @@ std::string form_encoded(std::string_view text) {
 std::optional<double> member_number(const JsonValue& object, std::string_view name) {
   const JsonValue* const found = object.field(name);
   if (found == nullptr || found->kind != JsonValue::Kind::kNumber) return std::nullopt;
-  double number = 0;
-  std::from_chars(found->text.data(), found->text.data() + found->text.size(), number);
-  return number;
+  return parse_prefix<double>(found->text);
 }
 
 // The provider's error as one short line.

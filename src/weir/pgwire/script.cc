@@ -1,11 +1,11 @@
 #include "weir/pgwire/script.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/pgwire/positions.h"
 #include "weir/sql/parser/lexer.h"
 
@@ -74,9 +74,8 @@ std::vector<Token> first_tokens(std::string_view statement) {
 }
 
 Result<size_t> parameter_number(std::string_view text, const Token& parameter, size_t limit) {
-  size_t number = 0;
   const std::string_view written = text.substr(parameter.at.begin, parameter.at.end - parameter.at.begin);
-  std::from_chars(written.data() + 1, written.data() + written.size(), number);
+  const auto number = parse_prefix<size_t>(written.substr(1));
   if (number >= 1 && number <= limit) return number;
   return sql::SourceText(text).error_at(parameter.at, SqlState::kUndefinedParameter,
                                         fmt::format("there is no parameter {}", written),

@@ -1,6 +1,6 @@
 // The requests of a Connection: simple queries, pipelines of parameterized statements, and the start of COPY BOTH.
-#include <charconv>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/postgres/connection.h"
 #include "weir/postgres/wire.h"
 
@@ -68,11 +68,7 @@ void write_statement(Writer& out, const Statement& statement) {
 
 }  // namespace
 
-uint64_t QueryResult::affected_rows() const {
-  uint64_t count = 0;
-  std::from_chars(tag.data() + (tag.rfind(' ') + 1), tag.data() + tag.size(), count);
-  return count;
-}
+uint64_t QueryResult::affected_rows() const { return parse_prefix<uint64_t>(std::string_view(tag).substr(tag.rfind(' ') + 1)); }
 
 std::string_view QueryResult::text(size_t row, size_t column) const {
   if (row >= rows.size() || column >= rows[row].size() || !rows[row][column]) return {};

@@ -1,8 +1,8 @@
 #include "weir/replication/replication_quota.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/split.h"
 #include "weir/replication/followers.h"
 
@@ -14,10 +14,8 @@ std::optional<PartitionIndex> throttled_here(std::string_view word, BrokerId sel
   while (word.starts_with(' ')) word.remove_prefix(1);
   const size_t colon = word.find(':');
   if (colon == std::string_view::npos) return std::nullopt;
-  int32_t partition = -1;
-  int32_t broker = -1;
-  std::from_chars(word.data(), word.data() + colon, partition);
-  std::from_chars(word.data() + colon + 1, word.data() + word.size(), broker);
+  const auto partition = parse_prefix<int32_t>(word.substr(0, colon), -1);
+  const auto broker = parse_prefix<int32_t>(word.substr(colon + 1), -1);
   if (partition < 0 || BrokerId(broker) != self) return std::nullopt;
   return PartitionIndex(partition);
 }

@@ -1,11 +1,11 @@
 #include "weir/security/jwt.h"
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 
 #include <fmt/format.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_members.h"
@@ -87,8 +87,7 @@ std::optional<TimestampMs> time_in(const JsonValue& claims, std::string_view nam
   constexpr double kLatest = 1e14;  // seconds; keeps the milliseconds within 64 bits
   const JsonValue* const found = claims.field(name);
   if (found == nullptr || found->kind != JsonValue::Kind::kNumber) return std::nullopt;
-  double seconds = 0;
-  std::from_chars(found->text.data(), found->text.data() + found->text.size(), seconds);
+  const auto seconds = parse_prefix<double>(found->text);
   return static_cast<TimestampMs>(std::clamp(seconds, 0.0, kLatest) * 1000);
 }
 

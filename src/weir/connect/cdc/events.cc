@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/codec/json.h"
 #include "weir/columnar/json/json_nulls.h"
 #include "weir/columnar/json/json_reader.h"
@@ -105,10 +106,7 @@ void append_event(SourceBatch& batch, const Event& event, std::string_view sourc
 
 int64_t generation_of(std::string_view value) {
   const size_t label = value.rfind(kGenerationLabel);
-  int64_t generation = 0;
-  if (label != std::string_view::npos)
-    std::from_chars(value.data() + label + kGenerationLabel.size(), value.data() + value.size(), generation);
-  return generation;
+  return label == std::string_view::npos ? 0 : parse_prefix<int64_t>(value.substr(label + kGenerationLabel.size()));
 }
 
 }  // namespace weir::connect::cdc

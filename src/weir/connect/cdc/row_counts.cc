@@ -1,12 +1,12 @@
 #include "weir/connect/cdc/row_counts.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
 #include "weir/auth/digest.h"
 #include "weir/base/assert.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/connect/cdc/events.h"
 
@@ -23,8 +23,7 @@ void RowCounts::on_record(std::string_view key, std::optional<std::string_view> 
   if (!key.starts_with(kRowKeyStart) || key.size() <= number_at) return;
   // A tombstone follows the event of a delete, which is the only one with a row in "before".
   if (value && (generation_of(*value) != generation_ || !value->starts_with(R"({"before":null)"))) return;
-  uint32_t copy = 0;
-  std::from_chars(key.data() + number_at, key.data() + key.size(), copy);
+  const auto copy = parse_prefix<uint32_t>(std::string_view(key).substr(number_at));
   key.copy(digest.data(), digest.size(), kRowKeyStart.size());
   int64_t& count = counts_[digest];
   count = value ? std::max<int64_t>(count, copy) : std::min(count, int64_t{copy} - 1);

@@ -1,11 +1,11 @@
 #include "weir/connect/postgres_sink/change_writer.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/columnar/row.h"
 #include "weir/postgres/server_error.h"
 
@@ -32,10 +32,7 @@ bool may_succeed_later(const Error& error) {
 }
 
 uint64_t result_number(const QueryResult& result, size_t row, size_t column) {
-  const std::string_view text = result.text(row, column);
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+  return parse_prefix<uint64_t>(result.text(row, column));
 }
 
 // The changes of one state ascend by these bytes, so no key repeats as long as they ascend.

@@ -1,13 +1,13 @@
 #include "weir/connect/postgres_sink/postgres_sink.h"
 
 #include <cctype>
-#include <charconv>
 #include <cstdlib>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/sql_state.h"
 #include "weir/connect/postgres_server.h"
 #include "weir/connect/postgres_sink/change_writer.h"
@@ -205,8 +205,7 @@ Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
   has_rows_ = found.text(0, 4) == "t";
   // An emptied table is filled again from the beginning.
   SinkTarget target{{.id = std::string(found.text(0, 0)), .offsets = std::string(has_rows_ ? found.text(0, 2) : "")}};
-  const std::string_view number = found.text(0, 1);
-  std::from_chars(number.data(), number.data() + number.size(), target.progress.number);
+  target.progress.number = parse_prefix(found.text(0, 1), target.progress.number);
   const bool resumes = rows_.can_resume && !target.progress.offsets.empty();
   const bool replaces_own_rows = existing_ == ExistingRows::kDefault && found.text(0, 3) == "t" && !resumes;
   target.replaces_rows = replaces_rows_ = has_rows_ && (existing_ == ExistingRows::kDelete || replaces_own_rows);

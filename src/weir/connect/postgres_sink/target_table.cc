@@ -1,10 +1,10 @@
 #include "weir/connect/postgres_sink/target_table.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/sql_state.h"
 
 namespace weir::connect {
@@ -70,12 +70,6 @@ FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid,
   LATERAL (SELECT * FROM layers l WHERE l.attnum = a.attnum ORDER BY depth DESC LIMIT 1) s
 WHERE a.attrelid = to_regclass($1::text) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum)";
 
-int32_t catalog_number(std::string_view text) {
-  int32_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
 std::string own_column_comment(std::string_view type) { return fmt::format("{} as {}", kOwnKeyComment, type); }
 
 std::string mark_column_sql(const TargetTable& table, std::string_view column, const columnar::Type& type) {
@@ -90,7 +84,7 @@ TargetColumn parse_target_column(const postgres::QueryResult& columns, size_t ro
                       .modified_type = text(2),
                       .category = text(3)[0],
                       .scalar_type = text(4),
-                      .modifier = catalog_number(text(5)),
+                      .modifier = parse_prefix<int32_t>(text(5)),
                       .needs_value = text(6) == "t",
                       .is_in_own_key = text(7) == "t",
                       .is_always_identity = text(8) == "t",
@@ -175,7 +169,7 @@ Result<TargetTable> parse_target_table(const postgres::TableName& name, std::spa
                     .has_progress_table = relation.text(0, 2) == "t",
                     .own_key = std::string(relation.text(0, 3)),
                     .is_own_key_primary = relation.text(0, 4) == "p",
-                    .unique_indexes = catalog_number(relation.text(0, 5)),
+                    .unique_indexes = parse_prefix<int32_t>(relation.text(0, 5)),
                     .has_self_reference = relation.text(0, 6) == "t",
                     .cascade_condition = std::string(relation.text(0, 7)),
                     .can_reinsert = relation.text(0, 8) == "t",

@@ -1,11 +1,11 @@
 #include "weir/connect/sink/source_offsets.h"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/streams/plan.h"
 
 namespace weir::connect {
@@ -33,11 +33,8 @@ SourceOffsets SourceOffsets::parse(std::string_view text) {
     if (entry.starts_with(kOffsetsRecoveryPrefix))
       offsets.recovery_ = Uuid::parse(entry.substr(kOffsetsRecoveryPrefix.size())).value_or(Uuid());
     const std::optional<Uuid> topic = Uuid::parse(take_offsets_field(entry, ':'));
-    const std::string_view digits = take_offsets_field(entry, ':');
-    int32_t partition = -1;
-    int64_t next = -1;
-    std::from_chars(digits.data(), digits.data() + digits.size(), partition);
-    std::from_chars(entry.data(), entry.data() + entry.size(), next);
+    const auto partition = parse_prefix<int32_t>(take_offsets_field(entry, ':'), -1);
+    const auto next = parse_prefix<int64_t>(entry, -1);
     if (topic && partition >= 0 && next >= 0) offsets.next_[{*topic, partition}] = next;
   }
   return offsets;

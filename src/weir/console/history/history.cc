@@ -1,11 +1,12 @@
 #include "weir/console/history/history.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
 #include <fmt/core.h>
+
+#include "weir/base/parse_prefix.h"
 
 namespace weir::console {
 
@@ -17,11 +18,7 @@ constexpr std::string_view kHistoryFileSuffix = ".history";
 constexpr uint64_t kHistoryFileBytesMax = 32 << 20;  // the next sample starts another file
 constexpr size_t kHistoryHoursKept = 30;
 
-TimestampMs history_file_start(const std::string& name) {
-  TimestampMs start = 0;
-  std::from_chars(name.data(), name.data() + name.size(), start);
-  return start;
-}
+TimestampMs history_file_start(const std::string& name) { return parse_prefix<TimestampMs>(name); }
 
 // A file from the future remains after the clock has been corrected.
 bool is_expired_history_file(const std::string& name, TimestampMs now) {

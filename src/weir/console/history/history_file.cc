@@ -1,12 +1,12 @@
 #include "weir/console/history/history_file.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/console/history/history_values.h"
@@ -16,11 +16,7 @@ namespace {
 
 std::string history_line(const std::string& text) { return fmt::format("{},{}\n", crc32c(as_bytes(text)), text); }
 
-int64_t take_history_number(std::string_view& line, int64_t otherwise) {
-  const std::string_view field = take_part(line, ',');
-  std::from_chars(field.data(), field.data() + field.size(), otherwise);
-  return otherwise;
-}
+int64_t take_history_number(std::string_view& line, int64_t otherwise) { return parse_prefix(take_part(line, ','), otherwise); }
 
 // Returns the fields of the next line of this type.
 std::optional<std::string_view> take_history_line(std::string_view& file, std::string_view type) {

@@ -2,11 +2,11 @@
 #include "weir/console/live/live.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <fmt/format.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/http/event_stream.h"
@@ -182,8 +182,7 @@ uint64_t Live::last_seen_revision(const http::Request& request) const {
   const std::string* const id = request.field("Last-Event-ID");
   const std::string prefix = fmt::format("{:x}.", run_id_);
   if (id == nullptr || !id->starts_with(prefix)) return 0;
-  uint64_t seen = 0;
-  std::from_chars(id->data() + prefix.size(), id->data() + id->size(), seen);
+  const auto seen = parse_prefix<uint64_t>(std::string_view(*id).substr(prefix.size()));
   return seen <= revision_ ? seen : 0;
 }
 

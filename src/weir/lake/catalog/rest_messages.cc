@@ -1,11 +1,12 @@
 #include "weir/lake/catalog/rest_messages.h"
 
-#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/s3/response.h"
 
 namespace weir::lake {
@@ -23,13 +24,6 @@ CatalogProperties scalar_members(const JsonValue* object) {
   CatalogProperties members;
   apply_catalog_properties(object, members);
   return members;
-}
-
-template <typename Number>
-Number number_or_zero(const std::string& text) {
-  Number number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
 }
 
 std::string with_plain_s3_scheme(std::string url) {
@@ -79,11 +73,9 @@ Result<StorageAccess> parse_storage_access(std::string_view json) {
   if (!root || root->field("metadata") == nullptr)
     return fail(ErrorCode::kMalformedFrame, "the response of the catalog does not describe a table");
   StorageAccess access{scalar_members(root->field("config")), {}};
-  if (const JsonValue* const credentials = root->field("storage-credentials")) {
-    for (const JsonValue& entry : credentials->items)
-      if (const JsonValue* const prefix = entry.field("prefix"))
-        access.by_prefix[with_plain_s3_scheme(prefix->text)] = scalar_members(entry.field("config"));
-  }
+  for (const JsonValue& entry : member_or_null(*root, "storage-credentials").items)
+    if (const JsonValue* const prefix = entry.field("prefix"))
+      access.by_prefix[with_plain_s3_scheme(prefix->text)] = scalar_members(entry.field("config"));
   return access;
 }
 
@@ -91,7 +83,7 @@ std::optional<s3::Expiring<s3::Credentials>> vended_credentials(const CatalogPro
   const auto secret = [&](const char* name) { return auth::Secret(catalog_property(properties, name)); };
   s3::Expiring<s3::Credentials> vended{{secret("s3.access-key-id"), secret("s3.secret-access-key"), secret("s3.session-token")}};
   if (vended.value.access_key_id.empty() || vended.value.secret_access_key.empty()) return std::nullopt;
-  const auto expires = number_or_zero<TimestampMs>(catalog_property(properties, "s3.session-token-expires-at-ms"));
+  const auto expires = parse_prefix<TimestampMs>(catalog_property(properties, "s3.session-token-expires-at-ms"));
   if (expires > 0) vended.expires = expires;
   return vended;
 }
@@ -101,7 +93,7 @@ Result<s3::Expiring<auth::Secret>> parse_access_token(std::string_view json, Tim
   const CatalogProperties members = scalar_members(root ? &*root : nullptr);
   s3::Expiring<auth::Secret> token{auth::Secret(catalog_property(members, "access_token"))};
   if (token.value.empty()) return fail(ErrorCode::kMalformedFrame, "the response has no access_token");
-  const int64_t seconds = number_or_zero<uint32_t>(catalog_property(members, "expires_in"));
+  const int64_t seconds = parse_prefix<uint32_t>(catalog_property(members, "expires_in"));
   if (seconds > 0) token.expires = now + seconds * 1000;
   return token;
 }

@@ -1,11 +1,11 @@
 #include "weir/lake/iceberg/table_metadata.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
@@ -130,9 +130,7 @@ std::string text_property(const Properties& properties, const std::string& name)
 }
 
 int64_t number_property(const Properties& properties, const std::string& name) {
-  const std::string text = text_property(properties, name);
-  int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
+  const auto number = parse_prefix<int64_t>(text_property(properties, name));
   return std::clamp<int64_t>(number, 0, kMetadataCounterMax);
 }
 

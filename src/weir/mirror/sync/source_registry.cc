@@ -1,10 +1,10 @@
 #include "weir/mirror/sync/source_registry.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/codec/json_members.h"
 #include "weir/codec/percent.h"
@@ -22,8 +22,7 @@ constexpr std::string_view kAllSubjectsPath = "/subjects?deleted=true";
 // 0 unless the source is Weir.
 int32_t highest_id_in(const http::Response& response) {
   const std::string* const text = http::find_field(response.fields, registry::kHighestIdHeader);
-  int32_t id = 0;
-  return text != nullptr && std::from_chars(text->data(), text->data() + text->size(), id).ec == std::errc() ? id : 0;
+  return text == nullptr ? 0 : parse_prefix<int32_t>(*text);
 }
 
 bool is_in_other_context(std::string_view subject) { return subject.starts_with(":."); }

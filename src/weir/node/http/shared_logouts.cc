@@ -1,7 +1,6 @@
 #include "weir/node/http/shared_logouts.h"
 
-#include <charconv>
-
+#include "weir/base/parse_prefix.h"
 #include "weir/console/login/ticket.h"
 #include "weir/metadata/revoked_logins.h"
 
@@ -15,11 +14,7 @@ constexpr int8_t kSet = 0;
 constexpr int8_t kDelete = 1;
 
 // A malformed value counts as expired.
-TimestampMs expiry_of(const std::string& value) {
-  TimestampMs until = 0;
-  std::from_chars(value.data(), value.data() + value.size(), until);
-  return until;
-}
+TimestampMs expiry_of(const std::string& value) { return parse_prefix<TimestampMs>(value); }
 
 }  // namespace
 

@@ -1,11 +1,11 @@
 #include "weir/node/join/incarnation.h"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/metadata/topic_config.h"
 
 namespace weir::node {
@@ -66,8 +66,7 @@ std::optional<Incarnation> parse_incarnation(std::string_view text) {
   for (size_t begin = 0, end = 0; (end = text.find('\n', begin)) != std::string_view::npos; begin = end + 1)
     lines.push_back(text.substr(begin, end - begin));
   if (lines.size() < kIncarnationHeaderLines) return std::nullopt;
-  int64_t epoch = -1;
-  std::from_chars(lines[1].data(), lines[1].data() + lines[1].size(), epoch);
+  const auto epoch = parse_prefix<int64_t>(lines[1], -1);
   Incarnation incarnation{.epoch = BrokerEpoch(epoch), .flushes_by_default = lines[2] == "true"};
   for (size_t i = kIncarnationHeaderLines; i < lines.size(); ++i) {
     if (const std::optional<Uuid> id = Uuid::parse(lines[i])) incarnation.exceptions.insert(*id);

@@ -2,12 +2,12 @@
 #include "weir/schema/json/json_schema.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/codec/nested_json.h"
 #include "weir/codec/percent.h"
 #include "weir/schema/expanded_size.h"
@@ -192,8 +192,7 @@ class JsonSchemaParser {
     while (value != nullptr && !pointer.empty()) {
       const size_t end = std::min(pointer.find('/', 1), pointer.size());
       const std::string name = unescape_pointer_segment(pointer.substr(1, end - 1));
-      size_t index = SIZE_MAX;
-      std::from_chars(name.data(), name.data() + name.size(), index);
+      const auto index = parse_prefix<size_t>(name, SIZE_MAX);
       value = index < value->items.size() ? &value->items[index] : member(*value, name);
       pointer.remove_prefix(end);
     }

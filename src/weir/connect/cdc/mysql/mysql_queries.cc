@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
@@ -175,8 +176,7 @@ class MysqlChunkRows {
  private:
   // As read_value() prints it.
   static std::string_view shortest_float(ColumnType type, std::string_view text, std::string& out) {
-    double number = 0;
-    std::from_chars(text.data(), text.data() + text.size(), number);
+    const auto number = parse_prefix<double>(text);
     out.resize(32);
     char* const end = out.data() + out.size();
     return {out.data(), type == ColumnType::kFloat ? std::to_chars(out.data(), end, static_cast<float>(number)).ptr

@@ -1,7 +1,6 @@
 #include "weir/connect/cdc/postgres/catalog.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <ranges>
 
@@ -9,6 +8,7 @@
 
 #include "weir/base/crc32c.h"
 #include "weir/base/is_among.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/sql_state.h"
 #include "weir/connect/cdc/column_lists.h"
 #include "weir/connect/cdc/relations.h"
@@ -353,11 +353,7 @@ void skip_captured_partitions(std::vector<CapturedTable>& tables) {
 
 }  // namespace
 
-int64_t integer_of(std::string_view text) {
-  int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
+int64_t integer_of(std::string_view text) { return parse_prefix<int64_t>(text); }
 
 Task<Result<std::vector<CapturedTable>>> read_tables(postgres::Connection* connection, const Settings* settings,
                                                      const std::vector<ListedTable>* listed, const Position* position) {
