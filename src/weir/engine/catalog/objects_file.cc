@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
 #include "weir/engine/catalog/resolution_json.h"
 #include "weir/engine/catalog/version_json.h"
@@ -60,13 +61,11 @@ void write_recipe(const PlanRecipe& recipe, codec::JsonWriter& json) {
 
 Result<PlanRecipe> parse_recipe(const codec::JsonValue& object) {
   PlanRecipe recipe;
-  if (const codec::JsonValue* const statements = object.field("statements")) {
-    for (const codec::JsonValue& item : statements->items) {
-      StoredStatement& statement = recipe.statements.emplace_back();
-      WEIR_TRY(statement.sql, text_field(item, "sql"));
-      WEIR_TRY(statement.planner, planner_field(item));
-      WEIR_TRY(statement.resolution, parse_resolution(item));
-    }
+  for (const codec::JsonValue& item : member_or_null(object, "statements").items) {
+    StoredStatement& statement = recipe.statements.emplace_back();
+    WEIR_TRY(statement.sql, text_field(item, "sql"));
+    WEIR_TRY(statement.planner, planner_field(item));
+    WEIR_TRY(statement.resolution, parse_resolution(item));
   }
   if (const codec::JsonValue* const names = object.field("not_inlined")) {
     recipe.not_inlined.emplace();
@@ -108,12 +107,10 @@ Result<streams::ResumeRequest> parse_resume(const codec::JsonValue& object) {
   WEIR_TRY(const uint64_t since_ms, number_field(object, "since_ms"));
   streams::ResumePosition position{.kind = static_cast<streams::ResumePosition::Kind>(known - kResumePositionNames.begin()),
                                    .since_ms = static_cast<int64_t>(since_ms)};
-  if (const codec::JsonValue* const offsets = object.field("offsets")) {
-    for (const codec::JsonValue& item : offsets->items) {
-      WEIR_TRY(const uint64_t partition, number_field(item, "partition"));
-      WEIR_TRY(const uint64_t offset, number_field(item, "offset"));
-      position.offsets[static_cast<int32_t>(partition)] = static_cast<int64_t>(offset);
-    }
+  for (const codec::JsonValue& item : member_or_null(object, "offsets").items) {
+    WEIR_TRY(const uint64_t partition, number_field(item, "partition"));
+    WEIR_TRY(const uint64_t offset, number_field(item, "offset"));
+    position.offsets[static_cast<int32_t>(partition)] = static_cast<int64_t>(offset);
   }
   request.from = std::move(position);
   return request;
@@ -189,9 +186,8 @@ void write_withdrawals(const std::vector<alert::Withdrawal>& withdrawals, codec:
   json.end_array();
 }
 
-Result<void> parse_withdrawals(const codec::JsonValue* list, std::vector<alert::Withdrawal>& withdrawals) {
-  if (list == nullptr) return {};
-  for (const codec::JsonValue& item : list->items) {
+Result<void> parse_withdrawals(const codec::JsonValue& list, std::vector<alert::Withdrawal>& withdrawals) {
+  for (const codec::JsonValue& item : list.items) {
     alert::Withdrawal& withdrawal = withdrawals.emplace_back();
     WEIR_TRY(const uint64_t at, number_field(item, "at"));
     withdrawal.at_us = static_cast<int64_t>(at);
@@ -265,11 +261,9 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
     WEIR_TRY(entry.previous->job, number_field(*previous, "job"));
     WEIR_TRY(entry.previous->recipe, parse_recipe(*previous));
   }
-  if (const codec::JsonValue* const comments = object.field("comments")) {
-    for (const auto& comment : comments->fields) entry.comments[comment.name] = comment.value.text;
-  }
-  WEIR_CHECK(parse_withdrawals(object.field("withdrawals"), entry.withdrawals));
-  if (const codec::JsonValue* const silences = object.field("silences")) WEIR_CHECK(parse_silences(*silences, entry.silences));
+  for (const auto& comment : member_or_null(object, "comments").fields) entry.comments[comment.name] = comment.value.text;
+  WEIR_CHECK(parse_withdrawals(member_or_null(object, "withdrawals"), entry.withdrawals));
+  WEIR_CHECK(parse_silences(member_or_null(object, "silences"), entry.silences));
   if (object.field("message_tag") != nullptr) {
     WEIR_TRY(entry.message_tag, number_field(object, "message_tag"));
   }
@@ -280,8 +274,7 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   if (const codec::JsonValue* const pause = object.field("pause")) {
     WEIR_TRY(entry.pause, parse_pause(*pause));
   }
-  if (const codec::JsonValue* const list = object.field("acknowledgements"))
-    WEIR_CHECK(parse_acknowledgements(*list, entry.acknowledgements));
+  WEIR_CHECK(parse_acknowledgements(member_or_null(object, "acknowledgements"), entry.acknowledgements));
   return parse_version_fields(object, entry);
 }
 
@@ -453,18 +446,14 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
     WEIR_TRY(ObjectEntry entry, parse_entry(object, version));
     file.objects.push_back(std::move(entry));
   }
-  if (const codec::JsonValue* const saved = json.field("saved")) {
-    for (const codec::JsonValue& object : saved->items) {
-      WEIR_TRY(file.saved.emplace_back(), parse_entry(object, version));
-      if (!file.saved.back().is_saved()) return fail(ErrorCode::kMalformedFile, "a saved version is not frozen");
-    }
+  for (const codec::JsonValue& object : member_or_null(json, "saved").items) {
+    WEIR_TRY(file.saved.emplace_back(), parse_entry(object, version));
+    if (!file.saved.back().is_saved()) return fail(ErrorCode::kMalformedFile, "a saved version is not frozen");
   }
-  if (const codec::JsonValue* const topics = json.field("table_topics")) {
-    for (const codec::JsonValue& item : topics->items) {
-      WEIR_TRY(const std::string name, text_field(item, "name"));
-      TableTopic& topic = file.table_topics.emplace_back(parse_table_topic_name(name));
-      topic.is_generated = item.field("generated") != nullptr && item.field("generated")->flag;
-    }
+  for (const codec::JsonValue& item : member_or_null(json, "table_topics").items) {
+    WEIR_TRY(const std::string name, text_field(item, "name"));
+    TableTopic& topic = file.table_topics.emplace_back(parse_table_topic_name(name));
+    topic.is_generated = member_or_null(item, "generated").flag;
   }
   if (version == 1) convert_version_1(file);
   return file;

@@ -4,6 +4,8 @@
 #include <memory>
 #include <string>
 
+#include "weir/codec/json_members.h"
+
 namespace weir::engine {
 namespace {
 
@@ -16,9 +18,7 @@ void write_resolved_properties(const std::map<std::string, std::string>& propert
 
 std::map<std::string, std::string> parse_resolved_properties(const codec::JsonValue& object) {
   std::map<std::string, std::string> properties;
-  if (const codec::JsonValue* const stored = object.field("properties")) {
-    for (const auto& field : stored->fields) properties[field.name] = field.value.text;
-  }
+  for (const auto& field : member_or_null(object, "properties").fields) properties[field.name] = field.value.text;
   return properties;
 }
 
