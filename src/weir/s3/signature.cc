@@ -5,6 +5,7 @@
 #include <map>
 
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include "weir/auth/digest.h"
 #include "weir/codec/percent.h"
@@ -12,11 +13,7 @@
 namespace weir::s3 {
 namespace {
 
-std::string digest_text(ByteView digest) {
-  std::string text;
-  for (const std::byte byte : digest) text += fmt::format("{:02x}", static_cast<unsigned>(byte));
-  return text;
-}
+std::string digest_text(ByteView digest) { return fmt::format("{:02x}", fmt::join(digest, "")); }
 
 // "20260329T013000Z"
 std::string amz_date(TimestampMs now) {

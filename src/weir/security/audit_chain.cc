@@ -5,6 +5,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "weir/auth/digest.h"
 #include "weir/base/bytes.h"
@@ -26,11 +27,7 @@ std::string utc_text(TimestampMs at) {
 }  // namespace
 
 std::string audit_hash(std::string_view value) {
-  std::string text;
-  for (const std::byte byte : auth::digest(auth::Hash::kSha256, as_bytes(value))) {
-    text += fmt::format("{:02x}", static_cast<unsigned>(byte));
-  }
-  return text;
+  return fmt::format("{:02x}", fmt::join(auth::digest(auth::Hash::kSha256, as_bytes(value)), ""));
 }
 
 std::string AuditChain::add(const AuditEntry& entry) {
