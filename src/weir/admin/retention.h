@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <string>
-#include <vector>
 
 #include "weir/admin/findings.h"
 #include "weir/base/ids.h"

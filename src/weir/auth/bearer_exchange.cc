@@ -1,7 +1,5 @@
 #include "weir/auth/bearer_exchange.h"
 
-#include <fmt/format.h>
-
 #include "weir/base/text.h"
 
 namespace weir::auth {

@@ -1,7 +1,5 @@
 #include "weir/auth/invitation.h"
 
-#include <algorithm>
-
 #include "weir/base/endian.h"
 #include "weir/base/text.h"
 

@@ -1,7 +1,6 @@
 #include "weir/backup/schema_restore.h"
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -6,7 +6,6 @@
 
 #include <map>
 #include <string>
-#include <vector>
 
 #include "weir/backup/run.h"
 #include "weir/backup/topic_plan.h"

@@ -7,9 +7,7 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
-#include <vector>
 
 #include "weir/base/function_ref.h"
 #include "weir/client/produce.h"

@@ -2,8 +2,6 @@
 // are null when the error has none.
 #pragma once
 
-#include <string>
-
 #include "weir/base/error.h"
 #include "weir/codec/json_writer.h"
 #include "weir/http/message.h"

@@ -11,7 +11,6 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "weir/coordinator/group_partition.h"
 #include "weir/coordinator/group_services.h"

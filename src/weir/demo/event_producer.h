@@ -7,7 +7,6 @@
 // Invariants: after flush() succeeds, the expected results cover exactly the stored records.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>

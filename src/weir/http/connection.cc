@@ -1,7 +1,5 @@
 #include "weir/http/connection.h"
 
-#include <algorithm>
-
 #include "weir/http/content_encoding.h"
 #include "weir/http/json_response.h"
 

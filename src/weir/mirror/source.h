@@ -7,7 +7,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <set>
 
 #include "weir/client/cluster.h"

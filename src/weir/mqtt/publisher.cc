@@ -1,6 +1,5 @@
 #include "weir/mqtt/publisher.h"
 
-#include <string_view>
 #include <utility>
 #include <vector>
 

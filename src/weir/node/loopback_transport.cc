@@ -1,7 +1,5 @@
 #include "weir/node/loopback_transport.h"
 
-#include <algorithm>
-
 #include "weir/node/inter_broker_listener.h"
 #include "weir/server/context.h"
 #include "weir/server/direct_call.h"

@@ -1,8 +1,6 @@
 // Executes the SQL of one session. The node implements it on top of the engine.
 #pragma once
 
-#include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 

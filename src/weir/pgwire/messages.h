@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
-#include <vector>
 
 #include "weir/base/error.h"
 #include "weir/base/reader.h"

@@ -3,7 +3,6 @@
 // Owner: the statement whose result is being sent, or a portal.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "weir/pgwire/engine_calls.h"

@@ -20,7 +20,6 @@
 #pragma once
 
 #include <memory>
-#include <string_view>
 
 #include "weir/raft/core_election.h"
 #include "weir/raft/core_follower.h"

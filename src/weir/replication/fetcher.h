@@ -17,7 +17,6 @@
 
 #include <map>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "weir/protocol/fetch.h"

@@ -1,7 +1,5 @@
 #include "weir/server/identity_provider.h"
 
-#include <fmt/format.h>
-
 #include "weir/tls/options.h"
 
 namespace weir::server {

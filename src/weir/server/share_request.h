@@ -1,7 +1,6 @@
 // Code shared by ShareFetch and ShareAcknowledge: acknowledgements, authorization and leader hints.
 #pragma once
 
-#include <map>
 #include <vector>
 
 #include "weir/coordinator/share/share_partition_manager.h"

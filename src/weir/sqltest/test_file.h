@@ -1,7 +1,6 @@
 // A test file (docs/sql-tests.md), checked against its SQL files before any test runs. It reads files only through `ReadFile`.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <variant>
 #include <vector>

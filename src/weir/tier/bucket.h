@@ -5,7 +5,6 @@
 // Shard: the broker shard.
 #pragma once
 
-#include <algorithm>
 #include <optional>
 
 #include "weir/protocol/weir/recovery_state.h"

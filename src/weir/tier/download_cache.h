@@ -14,7 +14,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "weir/runtime/task_group.h"
 #include "weir/tier/bucket.h"

@@ -1,7 +1,6 @@
 #include "weir/connect/lake_sink/catalog_options.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include <fmt/core.h>

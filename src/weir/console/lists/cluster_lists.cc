@@ -4,8 +4,6 @@
 #include <cmath>
 #include <set>
 
-#include <fmt/format.h>
-
 #include "weir/admin/groups.h"
 #include "weir/admin/replica_storage.h"
 #include "weir/admin/uncommitted.h"

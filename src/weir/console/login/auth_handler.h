@@ -21,8 +21,6 @@
 #pragma once
 
 #include <map>
-#include <memory>
-#include <optional>
 #include <span>
 #include <string>
 

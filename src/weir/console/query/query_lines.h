@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 #include <variant>
-#include <vector>
 
 #include "weir/base/error.h"
 #include "weir/console/result_text.h"

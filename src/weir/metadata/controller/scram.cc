@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include <fmt/format.h>
-
 #include "weir/auth/scram.h"
 #include "weir/metadata/controller/tokens.h"
 

@@ -1,7 +1,5 @@
 #include "weir/node/auth/audit_writer.h"
 
-#include <fmt/format.h>
-
 #include "weir/base/internal_topics.h"
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"

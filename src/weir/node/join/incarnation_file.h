@@ -13,7 +13,6 @@
 
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "weir/metadata/service.h"
 #include "weir/metadata/subscriber.h"

@@ -1,7 +1,6 @@
 #include "weir/node/recovery/snapshot_marker.h"
 
 #include <algorithm>
-#include <memory>
 #include <set>
 
 #include <fmt/core.h>

@@ -1,7 +1,5 @@
 #include "weir/connect/cdc/postgres/slot_plan.h"
 
-#include <algorithm>
-
 #include "weir/connect/source_connector.h"
 
 namespace weir::connect::cdc {

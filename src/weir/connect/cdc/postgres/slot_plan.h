@@ -4,7 +4,6 @@
 // has named, which a source takes when it is resumed after a restore.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -6,8 +6,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
-#include <vector>
 
 #include "weir/connect/cdc/postgres/change_decoder.h"
 #include "weir/postgres/connection.h"

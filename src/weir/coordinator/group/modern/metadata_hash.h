@@ -2,7 +2,6 @@
 // every broker, including Kafka; otherwise each change of coordinator would cause a rebalance.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "weir/metadata/image.h"
