@@ -14,4 +14,18 @@ inline std::optional<std::string> error_message_of(const Error& error) {
   return error.message().empty() ? std::nullopt : std::optional(error.message());
 }
 
+// Sets the error of a response, or of one of its items.
+template <typename Item>
+void set_error(Item& item, const Error& error) {
+  item.error_code = error.code();
+  item.error_message = error_message_of(error);
+}
+
+template <typename Response>
+Response error_response(const Error& error) {
+  Response response;
+  set_error(response, error);
+  return response;
+}
+
 }  // namespace weir::server

@@ -14,8 +14,6 @@
 
 namespace weir::server {
 
-using runtime::Task;
-
 bool Login::allows(const RequestInfo& request, MonoTime now) {
   const auto key = static_cast<protocol::ApiKey>(request.api_key);
   if (phase_ == Phase::kAuthenticated)

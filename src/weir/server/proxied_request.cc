@@ -119,7 +119,7 @@ Task<Result<void>> proxy(HandlerContext& context, const rpc::Call* call, const R
   const Result<void> done = co_await remote->broker.call({allowed, remote_response}, remote->patience, remote->version_max);
   if constexpr (kIsChange) {
     if (trail.is_enabled()) {
-      if (!done) audit::reject_all(allowed, remote_response, done.error());
+      if (!done) reject_all(allowed, remote_response, done.error());
       audit::record_change(context, allowed, remote_response, done ? "" : "unknown");
       if (trail.is_required()) (void)co_await trail.flush(context.executor(), context.request().stop);
     }

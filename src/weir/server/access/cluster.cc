@@ -1,7 +1,6 @@
 // Guards for the cluster resource and for configurations. Changing the cluster requires ALTER, reading its state requires
 // DESCRIBE, and requests between nodes require CLUSTER_ACTION.
 #include <algorithm>
-#include <set>
 #include <string>
 
 #include "weir/metadata/reserved_keys.h"
@@ -47,6 +46,7 @@
 #include "weir/protocol/write_share_group_state.h"
 #include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
+#include "weir/server/reject_all.h"
 
 namespace weir::server::access {
 namespace {
@@ -105,16 +105,28 @@ void remove_denied_configs(const HandlerContext& context, Operation operation, R
       });
 }
 
+template <typename Request>
+void deny_all(const Request& request, typename Request::Response& denied) {
+  reject_all(request, denied, Error(kClusterDenied, std::string(denial_message(kClusterDenied))));
+}
+
 }  // namespace
 
-#define WEIR_REQUIRES(Operation_, Name)                                                             \
-  bool guard(HandlerContext& context, protocol::Name##Request&, protocol::Name##Response& denied) { \
-    return require_cluster(context, Operation::Operation_, denied);                                 \
+#define WEIR_REQUIRES(Operation_, Name)                                                                     \
+  bool guard(HandlerContext& context, protocol::Name##Request& request, protocol::Name##Response& denied) { \
+    if (context.may(Operation::Operation_, security::kCluster)) return true;                                \
+    deny_all(request, denied);                                                                              \
+    return false;                                                                                           \
   }
 WEIR_REQUIRES(kDescribe, DescribeAcls)
 WEIR_REQUIRES(kDescribeConfigs, ListConfigResources)
 WEIR_REQUIRES(kDescribe, DescribeLogDirs)
 WEIR_REQUIRES(kDescribe, DescribeQuorum)
+WEIR_REQUIRES(kAlterConfigs, AlterClientQuotas)
+WEIR_REQUIRES(kAlter, CreateAcls)
+WEIR_REQUIRES(kAlter, DeleteAcls)
+WEIR_REQUIRES(kAlter, AlterReplicaLogDirs)
+WEIR_REQUIRES(kAlter, AlterUserScramCredentials)
 WEIR_REQUIRES(kAlter, UpdateFeatures)
 WEIR_REQUIRES(kAlter, UnregisterBroker)
 WEIR_REQUIRES(kAlter, UnregisterController)
@@ -156,18 +168,6 @@ WEIR_REQUIRES_CLUSTER_ACTION(DeleteShareGroupState)
 WEIR_REQUIRES_CLUSTER_ACTION(ReadShareGroupStateSummary)
 #undef WEIR_REQUIRES_CLUSTER_ACTION
 
-bool guard(HandlerContext& context, protocol::CreateAclsRequest& request, protocol::CreateAclsResponse& denied) {
-  if (context.may(Operation::kAlter, security::kCluster)) return true;
-  for (size_t i = 0; i < request.creations.size(); ++i) deny(denied.results.emplace_back(), kClusterDenied);
-  return false;
-}
-
-bool guard(HandlerContext& context, protocol::DeleteAclsRequest& request, protocol::DeleteAclsResponse& denied) {
-  if (context.may(Operation::kAlter, security::kCluster)) return true;
-  for (size_t i = 0; i < request.filters.size(); ++i) deny(denied.filter_results.emplace_back(), kClusterDenied);
-  return false;
-}
-
 bool guard(HandlerContext& context, protocol::DescribeConfigsRequest& request, protocol::DescribeConfigsResponse& denied) {
   remove_denied_configs(context, Operation::kDescribeConfigs, request.resources, denied.results);
   return true;
@@ -180,44 +180,6 @@ bool guard(HandlerContext& context, protocol::IncrementalAlterConfigsRequest& re
            protocol::IncrementalAlterConfigsResponse& denied) {
   remove_denied_configs(context, Operation::kAlterConfigs, request.resources, denied.responses);
   return true;
-}
-
-bool guard(HandlerContext& context, protocol::AlterReplicaLogDirsRequest& request,
-           protocol::AlterReplicaLogDirsResponse& denied) {
-  if (context.may(Operation::kAlter, security::kCluster)) return true;
-  for (const auto& directory : request.dirs) {
-    for (const auto& topic : directory.topics) {
-      auto& result = denied.results.emplace_back();
-      result.topic_name = topic.name;
-      for (const PartitionIndex index : topic.partitions)
-        result.partitions.push_back({.partition_index = index, .error_code = kClusterDenied});
-    }
-  }
-  return false;
-}
-
-bool guard(HandlerContext& context, protocol::AlterClientQuotasRequest& request, protocol::AlterClientQuotasResponse& denied) {
-  if (context.may(Operation::kAlterConfigs, security::kCluster)) return true;
-  for (const auto& entry : request.entries) {
-    auto& result = denied.entries.emplace_back();
-    deny(result, kClusterDenied);
-    for (const auto& part : entry.entity) result.entity.push_back({part.entity_type, part.entity_name});
-  }
-  return false;
-}
-
-bool guard(HandlerContext& context, protocol::AlterUserScramCredentialsRequest& request,
-           protocol::AlterUserScramCredentialsResponse& denied) {
-  if (context.may(Operation::kAlter, security::kCluster)) return true;
-  std::set<std::string> users;  // one result per user
-  for (const auto& removal : request.deletions) users.insert(removal.name);
-  for (const auto& upsertion : request.upsertions) users.insert(upsertion.name);
-  for (const std::string& user : users) {
-    auto& result = denied.results.emplace_back();
-    result.user = user;
-    deny(result, kClusterDenied);
-  }
-  return false;
 }
 
 // Kafka leaves the user names empty here.
@@ -247,16 +209,7 @@ bool guard(HandlerContext& context, protocol::DescribeClientQuotasRequest&, prot
 bool guard(HandlerContext& context, protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& denied) {
   if (context.may(Operation::kAlter, security::kCluster)) return true;
   if (context.version() >= kFirstElectionWithError) denied.error_code = kClusterDenied;
-  if (!request.topic_partitions) return false;
-  for (const auto& topic : *request.topic_partitions) {
-    auto& result = denied.replica_election_results.emplace_back();
-    result.topic = topic.topic;
-    for (const PartitionIndex index : topic.partitions) {
-      auto& row = result.partition_result.emplace_back();
-      row.partition_id = index;
-      deny(row, kClusterDenied);
-    }
-  }
+  if (request.topic_partitions) deny_all(request, denied);
   return false;
 }
 

@@ -43,6 +43,16 @@ void remove_denied(std::vector<Item>& items, const IsAllowed& is_allowed, const 
   });
 }
 
+// Adds a result with an error for each partition of `topic`.
+template <typename Topic, typename Results>
+void deny_partitions(const Topic& topic, ErrorCode code, Results& results) {
+  auto& result = results.emplace_back();
+  result.name = topic.name;
+  if constexpr (requires { result.topic_id = topic.topic_id; }) result.topic_id = topic.topic_id;
+  for (const auto& partition : topic.partitions)
+    result.partitions.push_back({.partition_index = partition.partition_index, .error_code = code});
+}
+
 // Checks `operation` on the cluster resource. If it is denied, sets the error in `denied`.
 template <typename Response>
 bool require_cluster(const HandlerContext& context, Operation operation, Response& denied) {

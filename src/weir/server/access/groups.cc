@@ -62,26 +62,20 @@ bool require_topics(const HandlerContext& context, const std::vector<std::string
   return may_all;
 }
 
-template <typename Response>
-void describe_allowed(const HandlerContext& context, std::vector<std::string>& groups, Response& denied) {
+const std::string& requested_group_id(const std::string& id) { return id; }
+const std::string& requested_group_id(const auto& group) { return group.group_id; }
+
+// Removes the groups that the caller may not describe. The handler always runs.
+template <typename Group, typename Response>
+bool describe_allowed(const HandlerContext& context, std::vector<Group>& groups, Response& denied) {
   remove_denied(
-      groups, [&](const std::string& id) { return context.may(Operation::kDescribe, security::group(id)); },
-      [&](const std::string& id) {
+      groups, [&](const Group& group) { return context.may(Operation::kDescribe, security::group(requested_group_id(group))); },
+      [&](const Group& group) {
         auto& result = denied.groups.emplace_back();
-        result.group_id = id;
+        result.group_id = requested_group_id(group);
         result.error_code = kGroupDenied;
       });
-}
-
-// Adds an error for each partition of a topic whose offsets may not be changed.
-template <typename Topic, typename Results>
-void deny_offsets(const Topic& topic, ErrorCode code, Results& results) {
-  auto& result = results.emplace_back();
-  result.name = topic.name;
-  if constexpr (requires { result.topic_id = topic.topic_id; }) result.topic_id = topic.topic_id;
-  for (const auto& partition : topic.partitions) {
-    result.partitions.push_back({.partition_index = partition.partition_index, .error_code = code});
-  }
+  return true;
 }
 
 template <typename Results, typename Topic>
@@ -104,7 +98,7 @@ bool guard(HandlerContext& context, protocol::OffsetCommitRequest& request, prot
   remove_denied(
       request.topics,
       [&](const auto& topic) { return may_group && is_topic_allowed(context, Operation::kRead, topic.name, topic.topic_id); },
-      [&](const auto& topic) { deny_offsets(topic, may_group ? kTopicDenied : kGroupDenied, denied.topics); });
+      [&](const auto& topic) { deny_partitions(topic, may_group ? kTopicDenied : kGroupDenied, denied.topics); });
   return true;
 }
 
@@ -117,14 +111,7 @@ bool guard(HandlerContext& context, protocol::OffsetFetchRequest& request, proto
     }
     return false;
   }
-  remove_denied(
-      request.groups, [&](const auto& group) { return context.may(Operation::kDescribe, security::group(group.group_id)); },
-      [&](const auto& group) {
-        auto& result = denied.groups.emplace_back();
-        result.group_id = group.group_id;
-        result.error_code = kGroupDenied;
-      });
-  return true;
+  return describe_allowed(context, request.groups, denied);
 }
 
 // The handler rejects unknown key types.
@@ -169,22 +156,18 @@ bool guard(HandlerContext& context, protocol::SyncGroupRequest& request, protoco
 }
 
 bool guard(HandlerContext& context, protocol::DescribeGroupsRequest& request, protocol::DescribeGroupsResponse& denied) {
-  describe_allowed(context, request.groups, denied);
-  return true;
+  return describe_allowed(context, request.groups, denied);
 }
 bool guard(HandlerContext& context, protocol::ConsumerGroupDescribeRequest& request,
            protocol::ConsumerGroupDescribeResponse& denied) {
-  describe_allowed(context, request.group_ids, denied);
-  return true;
+  return describe_allowed(context, request.group_ids, denied);
 }
 bool guard(HandlerContext& context, protocol::ShareGroupDescribeRequest& request, protocol::ShareGroupDescribeResponse& denied) {
-  describe_allowed(context, request.group_ids, denied);
-  return true;
+  return describe_allowed(context, request.group_ids, denied);
 }
 bool guard(HandlerContext& context, protocol::StreamsGroupDescribeRequest& request,
            protocol::StreamsGroupDescribeResponse& denied) {
-  describe_allowed(context, request.group_ids, denied);
-  return true;
+  return describe_allowed(context, request.group_ids, denied);
 }
 
 bool guard(HandlerContext& context, protocol::DeleteGroupsRequest& request, protocol::DeleteGroupsResponse& denied) {
@@ -198,7 +181,7 @@ bool guard(HandlerContext& context, protocol::OffsetDeleteRequest& request, prot
   if (!require_group(context, Operation::kDelete, request.group_id, denied)) return false;
   remove_denied(
       request.topics, [&](const auto& topic) { return context.may(Operation::kRead, security::topic(topic.name)); },
-      [&](const auto& topic) { deny_offsets(topic, kTopicDenied, denied.topics); });
+      [&](const auto& topic) { deny_partitions(topic, kTopicDenied, denied.topics); });
   return true;
 }
 
@@ -257,14 +240,7 @@ bool guard(HandlerContext& context, protocol::ShareAcknowledgeRequest& request, 
 
 bool guard(HandlerContext& context, protocol::DescribeShareGroupOffsetsRequest& request,
            protocol::DescribeShareGroupOffsetsResponse& denied) {
-  remove_denied(
-      request.groups, [&](const auto& group) { return context.may(Operation::kDescribe, security::group(group.group_id)); },
-      [&](const auto& group) {
-        auto& result = denied.groups.emplace_back();
-        result.group_id = group.group_id;
-        result.error_code = kGroupDenied;
-      });
-  return true;
+  return describe_allowed(context, request.groups, denied);
 }
 
 bool guard(HandlerContext& context, protocol::AlterShareGroupOffsetsRequest& request,

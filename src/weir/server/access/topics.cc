@@ -97,13 +97,7 @@ bool guard(HandlerContext& context, protocol::FetchRequest& request, protocol::F
 bool guard(HandlerContext& context, protocol::ListOffsetsRequest& request, protocol::ListOffsetsResponse& denied) {
   remove_denied(
       request.topics, [&](const auto& topic) { return context.may(Operation::kDescribe, security::topic(topic.name)); },
-      [&](const auto& topic) {
-        auto& result = denied.topics.emplace_back();
-        result.name = topic.name;
-        for (const auto& partition : topic.partitions) {
-          result.partitions.push_back({.partition_index = partition.partition_index, .error_code = kTopicDenied});
-        }
-      });
+      [&](const auto& topic) { deny_partitions(topic, kTopicDenied, denied.topics); });
   return true;
 }
 

@@ -69,13 +69,7 @@ bool guard(HandlerContext& context, protocol::TxnOffsetCommitRequest& request, p
         return may_id && may_group && is_topic_allowed(context, Operation::kRead, topic.name, topic.topic_id);
       },
       [&](const auto& topic) {
-        auto& result = denied.topics.emplace_back();
-        result.name = topic.name;
-        result.topic_id = topic.topic_id;
-        const ErrorCode code = !may_id ? kTransactionalIdDenied : may_group ? kTopicDenied : kGroupDenied;
-        for (const auto& partition : topic.partitions) {
-          result.partitions.push_back({.partition_index = partition.partition_index, .error_code = code});
-        }
+        deny_partitions(topic, !may_id ? kTransactionalIdDenied : may_group ? kTopicDenied : kGroupDenied, denied.topics);
       });
   return true;
 }

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "weir/server/audit/changes.h"
-#include "weir/server/audit/reject_all.h"
+#include "weir/server/reject_all.h"
 
 namespace weir::server::audit {
 

@@ -236,7 +236,7 @@ Result<void> check(const ProduceRequest& request) {
   return {};
 }
 
-void reject_all(ProduceResponse& response, const Error& error) {
+void reject_partitions(ProduceResponse& response, const Error& error) {
   for (auto& topic : response.responses) {
     for (PartitionResponse& partition : topic.partition_responses) refuse(partition, error);
   }
@@ -380,13 +380,13 @@ Task<std::vector<Pending>> append_in_turn(HandlerContext& context, const Produce
   runtime::Semaphore& to_logs = context.request().session->to_logs;
   const Result<void> my_turn = co_await to_logs.acquire(context.executor(), 1, Deadline::never(), context.request().stop);
   if (!my_turn) {
-    reject_all(response, Error(ErrorCode::kRequestTimedOut));
+    reject_partitions(response, Error(ErrorCode::kRequestTimedOut));
     co_return std::vector<Pending>();
   }
   const runtime::HeldPermit held(to_logs);
   const Result<Leaves> leaves = co_await take_leaves(context, request);
   if (leaves) co_return append_all(context, request, *leaves, response);
-  reject_all(response, leaves.error());
+  reject_partitions(response, leaves.error());
   co_return std::vector<Pending>();
 }
 
@@ -405,7 +405,7 @@ Task<ProduceResponse> produce(HandlerContext& context, const ProduceRequest& req
   ProduceResponse response = outline(request);
   std::vector<Pending> pending;
   if (const Result<void> sound = check(request); !sound) {
-    reject_all(response, sound.error());
+    reject_partitions(response, sound.error());
   } else if (!request.transactional_id && context.request().session->to_logs.available() > 0) {
     pending = append_all(context, request, {}, response);
   } else {

@@ -63,7 +63,7 @@ Task<protocol::CreateTopicsResponse> ask_to_create(HandlerContext& context, cons
   Result<protocol::CreateTopicsResponse> created = co_await context.controller().send(request, context.for_controller());
   if (created) co_return std::move(*created);
   protocol::CreateTopicsResponse failed;
-  audit::reject_all(request, failed, created.error());
+  reject_all(request, failed, created.error());
   co_return failed;
 }
 

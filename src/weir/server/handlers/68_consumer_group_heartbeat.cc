@@ -5,6 +5,7 @@
 //   expression.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/consumer_group_heartbeat.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/member_topic_visibility.h"
 
@@ -60,33 +61,23 @@ coordinator::consumer::Heartbeat event_of(const HandlerContext& context, const C
 
 Task<ConsumerGroupHeartbeatResponse> consumer_group_heartbeat(HandlerContext& context,
                                                               const ConsumerGroupHeartbeatRequest& request) {
-  ConsumerGroupHeartbeatResponse response;
-  const auto reject = [&](ErrorCode code, std::string error_text) {
-    response.error_code = code;
-    if (!error_text.empty()) response.error_message = std::move(error_text);
-  };
+  const auto reject = &error_response<ConsumerGroupHeartbeatResponse>;
   coordinator::GroupCoordinator& groups = context.services().groups;
-  if (!groups.group_context().is_enabled()) {
-    reject(ErrorCode::kUnsupportedVersion, "The consumer group protocol is not enabled; upgrade the feature group.version to 1.");
-    co_return response;
-  }
-  if (const std::string_view fault = fault_of(request, context.version()); !fault.empty()) {
-    reject(ErrorCode::kInvalidRequest, std::string(fault));
-    co_return response;
-  }
-  if (request.server_assignor && !groups.group_context().has_assignor(*request.server_assignor)) {
-    reject(ErrorCode::kUnsupportedAssignor, fmt::format("ServerAssignor {} is not supported.", *request.server_assignor));
-    co_return response;
-  }
+  if (!groups.group_context().is_enabled())
+    co_return reject(
+        {ErrorCode::kUnsupportedVersion, "The consumer group protocol is not enabled; upgrade the feature group.version to 1."});
+  if (const std::string_view fault = fault_of(request, context.version()); !fault.empty())
+    co_return reject({ErrorCode::kInvalidRequest, std::string(fault)});
+  if (request.server_assignor && !groups.group_context().has_assignor(*request.server_assignor))
+    co_return reject(
+        {ErrorCode::kUnsupportedAssignor, fmt::format("ServerAssignor {} is not supported.", *request.server_assignor)});
   const MemberTopicVisibility visibility(context);
   coordinator::consumer::Heartbeat event = event_of(context, request);
   event.visibility = &visibility;
   coordinator::consumer::HeartbeatResponse result =
       co_await groups.consumer_groups().heartbeat(request.group_id, std::move(event));
-  if (result.error != ErrorCode::kNone) {
-    reject(result.error, std::move(result.error_message));
-    co_return response;
-  }
+  if (result.error != ErrorCode::kNone) co_return reject({result.error, std::move(result.error_message)});
+  ConsumerGroupHeartbeatResponse response;
   response.member_id = std::move(result.member_id);
   response.member_epoch = result.epoch;
   response.heartbeat_interval_ms = result.interval_ms;

@@ -74,8 +74,7 @@ Task<Response> consumer_group_describe(HandlerContext& context, const protocol::
     const Result<void> committed = co_await groups.wait_committed(id);
     const Result<const ConsumerGroup*> found = committed ? groups.consumer_groups().find(id) : fail(committed.error());
     if (!found) {
-      result.error_code = found.error().code();
-      result.error_message = error_message_of(found.error());
+      set_error(result, found.error());
       continue;
     }
     if (request.include_authorized_operations) result.authorized_operations = context.operations(security::group(id));

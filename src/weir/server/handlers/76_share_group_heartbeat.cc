@@ -3,6 +3,7 @@
 // - The first response already has the assignment, unless the partitions' state could not be initialized in time.
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/share_group_heartbeat.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"
 
@@ -30,19 +31,10 @@ std::string_view fault_of_share_member(const ShareGroupHeartbeatRequest& request
 }  // namespace
 
 Task<ShareGroupHeartbeatResponse> share_group_heartbeat(HandlerContext& context, const ShareGroupHeartbeatRequest& request) {
-  ShareGroupHeartbeatResponse response;
-  const auto reject = [&](ErrorCode code, std::string error_text) {
-    response.error_code = code;
-    if (!error_text.empty()) response.error_message = std::move(error_text);
-  };
-  if (!share_groups_enabled(context)) {
-    reject(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled));
-    co_return response;
-  }
-  if (const std::string_view fault = fault_of_share_member(request); !fault.empty()) {
-    reject(ErrorCode::kInvalidRequest, std::string(fault));
-    co_return response;
-  }
+  const auto reject = &error_response<ShareGroupHeartbeatResponse>;
+  if (!share_groups_enabled(context)) co_return reject({ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)});
+  if (const std::string_view fault = fault_of_share_member(request); !fault.empty())
+    co_return reject({ErrorCode::kInvalidRequest, std::string(fault)});
   coordinator::share::Heartbeat event{.member_id = request.member_id,
                                       .epoch = request.member_epoch,
                                       .rack_id = request.rack_id,
@@ -50,10 +42,8 @@ Task<ShareGroupHeartbeatResponse> share_group_heartbeat(HandlerContext& context,
                                       .client_id = context.request().client_id.value_or(""),
                                       .client_host = "/" + context.request().session->peer->host};
   auto result = co_await context.services().groups.share_groups().heartbeat(request.group_id, std::move(event));
-  if (result.error != ErrorCode::kNone) {
-    reject(result.error, std::move(result.error_message));
-    co_return response;
-  }
+  if (result.error != ErrorCode::kNone) co_return reject({result.error, std::move(result.error_message)});
+  ShareGroupHeartbeatResponse response;
   response.member_id = request.member_id;
   response.member_epoch = result.epoch;
   response.heartbeat_interval_ms = result.interval_ms;

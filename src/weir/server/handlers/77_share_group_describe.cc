@@ -51,8 +51,7 @@ Task<ShareDescribed> share_group_describe(HandlerContext& context, const protoco
     const Result<void> committed = co_await groups.wait_committed(id);
     const auto found = committed ? groups.share_groups().find(id) : fail(committed.error());
     if (!found) {
-      result.error_code = found.error().code();
-      result.error_message = error_message_of(found.error());
+      set_error(result, found.error());
       continue;
     }
     if (request.include_authorized_operations) result.authorized_operations = context.operations(security::group(id));

@@ -12,6 +12,7 @@
 #include <set>
 
 #include "weir/protocol/share_fetch.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"
 
@@ -24,13 +25,6 @@ namespace share = coordinator::share;
 
 constexpr int8_t kExactRecords = 1;
 constexpr Duration kStateReadTimeout = 10s;
-
-ShareFetchResponse share_fetch_error(const Error& error) {
-  ShareFetchResponse response;
-  response.error_code = error.code();
-  if (!error.message().empty()) response.error_message = error.message();
-  return response;
-}
 
 // The state of one session partition during this request. A wakeup that this request did not use is passed to the next waiter.
 struct FetchedShare {
@@ -137,8 +131,7 @@ void put_share_row(const HandlerContext& context, FetchedShare& row, ShareFetchR
   }
   auto& result = response.responses.back().partitions.emplace_back();
   result.partition_index = row.at.partition;
-  result.error_code = row.error.code();
-  if (!row.error.message().empty()) result.error_message = row.error.message();
+  set_error(result, row.error);
   if (row.acknowledged) {
     result.acknowledge_error_code = row.acknowledged->code();
     if (!row.acknowledged->message().empty()) result.acknowledge_error_message = row.acknowledged->message();
@@ -188,12 +181,12 @@ Result<share::MemberKey> check_share_fetch(const ShareFetchRequest& request) {
 
 Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRequest& request) {
   if (!share_groups_enabled(context))
-    co_return share_fetch_error(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
+    co_return error_response<ShareFetchResponse>(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
   const Result<share::MemberKey> member = check_share_fetch(request);
-  if (!member) co_return share_fetch_error(member.error());
+  if (!member) co_return error_response<ShareFetchResponse>(member.error());
   share::SharePartitionManager& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
-  if (!session) co_return share_fetch_error(session.error());
+  if (!session) co_return error_response<ShareFetchResponse>(session.error());
 
   const bool is_last = request.share_session_epoch == share::kFinalSessionEpoch;
   const std::set<ShareTopicPartition> added = is_last ? std::set<ShareTopicPartition>() : change_session(request, **session);

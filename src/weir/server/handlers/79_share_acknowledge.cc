@@ -5,6 +5,7 @@
 // - Errors are per partition: INVALID_REQUEST (never acquired), INVALID_RECORD_STATE (not held by the member, the lock
 //   expired, or the group does not allow renewal), UNKNOWN_TOPIC_ID, NOT_LEADER_OR_FOLLOWER with the leader.
 #include "weir/protocol/share_acknowledge.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/share_request.h"
 
@@ -15,25 +16,18 @@ using protocol::ShareAcknowledgeRequest;
 using protocol::ShareAcknowledgeResponse;
 namespace share = coordinator::share;
 
-ShareAcknowledgeResponse share_acknowledge_error(const Error& error) {
-  ShareAcknowledgeResponse response;
-  response.error_code = error.code();
-  if (!error.message().empty()) response.error_message = error.message();
-  return response;
-}
-
 }  // namespace
 
 Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const ShareAcknowledgeRequest& request) {
   if (!share_groups_enabled(context))
-    co_return share_acknowledge_error(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
+    co_return error_response<ShareAcknowledgeResponse>(Error(ErrorCode::kUnsupportedVersion, std::string(kShareGroupsDisabled)));
   const Result<share::MemberKey> member = member_of(request.group_id, request.member_id);
-  if (!member) co_return share_acknowledge_error(member.error());
+  if (!member) co_return error_response<ShareAcknowledgeResponse>(member.error());
   if (request.share_session_epoch == share::kInitialSessionEpoch)
-    co_return share_acknowledge_error(Error(ErrorCode::kInvalidShareSessionEpoch));
+    co_return error_response<ShareAcknowledgeResponse>(Error(ErrorCode::kInvalidShareSessionEpoch));
   share::SharePartitionManager& shares = context.services().shares;
   const Result<share::SessionRef> session = shares.begin(*member, request.share_session_epoch, context.request().stop);
-  if (!session) co_return share_acknowledge_error(session.error());
+  if (!session) co_return error_response<ShareAcknowledgeResponse>(session.error());
 
   const std::vector<PartitionAcks> acks = collect_acks(request.topics);
   const std::vector<Error> ends = co_await acknowledge_all(context, **session, acks, request.is_renew_ack);
@@ -47,8 +41,7 @@ Task<ShareAcknowledgeResponse> share_acknowledge(HandlerContext& context, const 
       response.responses.emplace_back().topic_id = at.topic;
     auto& row = response.responses.back().partitions.emplace_back();
     row.partition_index = at.partition;
-    row.error_code = ends[i].code();
-    if (!ends[i].message().empty()) row.error_message = ends[i].message();
+    set_error(row, ends[i]);
     add_share_leader_hint(context, at, row, response);
   }
   co_return response;

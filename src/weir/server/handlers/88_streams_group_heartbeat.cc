@@ -11,6 +11,7 @@
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/server/audit/audited.h"
+#include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
 
 namespace weir::server {
@@ -29,7 +30,7 @@ Task<protocol::CreateTopicsResponse> forward_internal_topics(HandlerContext& con
   auto made = co_await context.services().metadata.send(request, patience);
   if (made) co_return std::move(*made);
   protocol::CreateTopicsResponse failed;
-  audit::reject_all(request, failed, made.error());
+  reject_all(request, failed, made.error());
   co_return failed;
 }
 
@@ -88,17 +89,11 @@ void report_creation_errors(StreamsResponse& response, std::vector<std::string> 
 }  // namespace
 
 Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const protocol::StreamsGroupHeartbeatRequest& request) {
-  StreamsResponse rejected;
   coordinator::GroupCoordinator& groups = context.services().groups;
-  if (!groups.group_context().is_streams_enabled()) {
-    rejected.error_code = ErrorCode::kUnsupportedVersion;
-    co_return rejected;
-  }
-  if (const Result<void> checked = coordinator::streams::check(request); !checked) {
-    rejected.error_code = checked.error().code();
-    rejected.error_message = checked.error().message();
-    co_return rejected;
-  }
+  if (!groups.group_context().is_streams_enabled())
+    co_return error_response<StreamsResponse>(Error(ErrorCode::kUnsupportedVersion));
+  if (const Result<void> checked = coordinator::streams::check(request); !checked)
+    co_return error_response<StreamsResponse>(checked.error());
   coordinator::streams::Decision decision =
       co_await groups.streams_groups().heartbeat({.request = request,
                                                   .client_id = context.request().client_id.value_or(""),

@@ -45,8 +45,7 @@ Task<void> describe_one(HandlerContext* context, coordinator::share::ShareKey ke
   const PartitionIndex index = key.partition;
   const auto state = co_await context->services().persister.summary(std::move(key), patience);
   if (!state) {
-    row->error_code = state.error().code();
-    row->error_message = error_message_of(state.error());
+    set_error(*row, state.error());
     co_return;
   }
   row->start_offset = state->start;
@@ -83,8 +82,7 @@ Task<DescribeShareGroupOffsetsResponse> describe_share_group_offsets(HandlerCont
     result.group_id = requested.group_id;
     const auto wanted = wanted_topics(context, requested);
     if (!wanted) {
-      result.error_code = wanted.error().code();
-      result.error_message = error_message_of(wanted.error());
+      set_error(result, wanted.error());
       continue;
     }
     result.topics.reserve(wanted->size());

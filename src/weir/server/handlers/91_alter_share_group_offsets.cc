@@ -24,9 +24,7 @@ Task<void> alter_one(HandlerContext* context, coordinator::share::ShareKey key, 
   const auto known = co_await persister.summary(key, patience);
   const Result<void> done =
       known ? co_await persister.initialize(key, known->state_epoch + 1, start, patience) : fail(known.error());
-  if (done) co_return;
-  row->error_code = done.error().code();
-  row->error_message = error_message_of(done.error());
+  if (!done) set_error(*row, done.error());
 }
 
 }  // namespace
@@ -35,11 +33,7 @@ Task<AlterShareGroupOffsetsResponse> alter_share_group_offsets(HandlerContext& c
                                                                const protocol::AlterShareGroupOffsetsRequest& request) {
   AlterShareGroupOffsetsResponse response;
   const Result<void> may = check_empty_share_group(context, request.group_id, /*may_be_new=*/true);
-  if (!may) {
-    response.error_code = may.error().code();
-    response.error_message = error_message_of(may.error());
-    co_return response;
-  }
+  if (!may) co_return error_response<AlterShareGroupOffsetsResponse>(may.error());
   coordinator::modern::Partitions altered;
   runtime::TaskGroup asking(context.executor());
   response.responses.reserve(request.topics.size());

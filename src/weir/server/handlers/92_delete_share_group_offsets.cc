@@ -14,11 +14,7 @@ Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
     HandlerContext& context, const protocol::DeleteShareGroupOffsetsRequest& request) {
   protocol::DeleteShareGroupOffsetsResponse response;
   const Result<void> may = check_empty_share_group(context, request.group_id, /*may_be_new=*/false);
-  if (!may) {
-    response.error_code = may.error().code();
-    response.error_message = error_message_of(may.error());
-    co_return response;
-  }
+  if (!may) co_return error_response<protocol::DeleteShareGroupOffsetsResponse>(may.error());
   for (const auto& topic : request.topics) {
     auto& result = response.responses.emplace_back();
     result.topic_name = topic.topic_name;

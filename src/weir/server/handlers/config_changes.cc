@@ -13,6 +13,7 @@
 #include "weir/metadata/controller/configs.h"
 #include "weir/metadata/dynamic_options.h"
 #include "weir/server/config_validator.h"
+#include "weir/server/handlers/handlers.h"
 
 namespace weir::server {
 namespace {
@@ -127,8 +128,9 @@ Task<typename Changes::Response> validate_and_forward(HandlerContext& context, C
 
 }  // namespace
 
-Task<protocol::AlterConfigsResponse> change_configs(HandlerContext& context, protocol::AlterConfigsRequest request) {
-  return validate_and_forward(context, std::move(request));
+// AlterConfigs 0-2: replaces the whole configuration of each resource.
+Task<protocol::AlterConfigsResponse> alter_configs(HandlerContext& context, const protocol::AlterConfigsRequest& request) {
+  return validate_and_forward(context, request);
 }
 
 Task<protocol::IncrementalAlterConfigsResponse> change_configs(HandlerContext& context,

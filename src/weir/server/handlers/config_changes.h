@@ -10,7 +10,6 @@ namespace weir::server {
 
 // Errors per resource: those of the controller (metadata/controller/configs.h); INVALID_REQUEST if this broker cannot apply the
 // change, or if only another broker can validate it.
-Task<protocol::AlterConfigsResponse> change_configs(HandlerContext& context, protocol::AlterConfigsRequest request);
 Task<protocol::IncrementalAlterConfigsResponse> change_configs(HandlerContext& context,
                                                                protocol::IncrementalAlterConfigsRequest request);
 

@@ -1,11 +1,12 @@
-// Builds the response to a change that is rejected as a whole, for example because the audit log is unavailable. The error is set
-// on every resource in the request, or in the top-level error code if the response has one.
+// Builds the response to a change that is rejected as a whole, because it is not authorized, the controller cannot be reached or
+// the audit log is unavailable. The error is set on every resource in the request, or in the top-level error code if there is
+// one.
 #pragma once
 
 #include "weir/protocol/api_messages.h"
 #include "weir/server/context.h"
 
-namespace weir::server::audit {
+namespace weir::server {
 
 #define WEIR_REJECTED(Name) \
   void reject_all(const protocol::Name##Request& request, protocol::Name##Response& rejected, const Error& error);
@@ -36,4 +37,4 @@ void reject_all(const Request& /*request*/, typename Request::Response& rejected
   reject_one(rejected, error);
 }
 
-}  // namespace weir::server::audit
+}  // namespace weir::server

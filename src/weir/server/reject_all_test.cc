@@ -1,4 +1,4 @@
-#include "weir/server/audit/reject_all.h"
+#include "weir/server/reject_all.h"
 
 #include <gtest/gtest.h>
 
@@ -31,7 +31,7 @@
 #include "weir/protocol/unregister_controller.h"
 #include "weir/protocol/update_features.h"
 
-namespace weir::server::audit {
+namespace weir::server {
 namespace {
 
 template <typename Request>
@@ -69,4 +69,4 @@ TYPED_TEST(RejectAll, reports_the_error_in_every_version) {
 }
 
 }  // namespace
-}  // namespace weir::server::audit
+}  // namespace weir::server

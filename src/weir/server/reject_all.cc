@@ -1,4 +1,4 @@
-#include "weir/server/audit/reject_all.h"
+#include "weir/server/reject_all.h"
 
 #include <set>
 #include <string_view>
@@ -18,7 +18,7 @@
 #include "weir/protocol/incremental_alter_configs.h"
 #include "weir/protocol/offset_commit.h"
 
-namespace weir::server::audit {
+namespace weir::server {
 namespace {
 
 template <typename Item>
@@ -137,4 +137,4 @@ void reject_all(const protocol::ElectLeadersRequest& request, protocol::ElectLea
   }
 }
 
-}  // namespace weir::server::audit
+}  // namespace weir::server
