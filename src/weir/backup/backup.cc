@@ -15,11 +15,11 @@
 #include "weir/backup/sql_backup.h"
 #include "weir/backup/stall.h"
 #include "weir/backup/verify.h"
+#include "weir/base/amounts.h"
 #include "weir/protocol/weir/balance_state.h"
 #include "weir/base/crc32c.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/gaps.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
@@ -28,9 +28,6 @@
 
 namespace weir::backup {
 
-using command::bytes_text;
-using command::counted;
-using command::duration_text;
 using command::find_topic;
 using command::gap_text;
 using command::iso_text;

@@ -42,21 +42,22 @@ examples
   weir log dump /backup/2026-11-28/topics/clicks/0
 )";
 
-std::function<int()> declare_backup(OptionList& options) {
-  const auto args = std::make_shared<BackupArgs>();
-  options.cluster(args->cluster);
-  options.text("--to,dir", args->dir).required();
-  const command::Option topics = options.texts("--topic", args->topics);
-  options.flag("--no-groups", args->no_groups);
-  const command::Option no_sql = options.flag("--no-sql", args->no_sql);
-  options.text("--sql-group", args->sql_group).excludes(no_sql).excludes(topics);
-  options.flag("--verify", args->verify);
-  return
-      [args] { return args->verify ? verify_backup(*args) : run_client(*args, args->cluster, &run_backup, OnInterrupt::kStop); };
+void declare_backup(OptionList& options, BackupArgs& args) {
+  options.cluster(args.cluster);
+  options.text("--to,dir", args.dir).required();
+  const command::Option topics = options.texts("--topic", args.topics);
+  options.flag("--no-groups", args.no_groups);
+  const command::Option no_sql = options.flag("--no-sql", args.no_sql);
+  options.text("--sql-group", args.sql_group).excludes(no_sql).excludes(topics);
+  options.flag("--verify", args.verify);
+}
+
+int start_backup(const BackupArgs& args) {
+  return args.verify ? verify_backup(args) : run_client(args, args.cluster, &run_backup, OnInterrupt::kStop);
 }
 
 }  // namespace
 
-extern constinit const Command kBackupCommand{"backup", kBackupPage, &declare_backup};
+extern constinit const Command kBackupCommand{"backup", kBackupPage, &command::action<declare_backup, start_backup>};
 
 }  // namespace weir::backup

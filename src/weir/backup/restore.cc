@@ -25,10 +25,10 @@
 #include "weir/backup/sql_restore.h"
 #include "weir/backup/target_check.h"
 #include "weir/backup/verify.h"
+#include "weir/base/amounts.h"
 #include "weir/base/sink_id.h"
 #include "weir/base/terminal_text.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
 #include "weir/command/words.h"
@@ -36,10 +36,6 @@
 
 namespace weir::backup {
 
-using command::bytes_text;
-using command::count_text;
-using command::counted;
-using command::duration_text;
 using command::json_string;
 using command::kCommandTimeout;
 using command::nearest_hint;

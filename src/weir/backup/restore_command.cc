@@ -8,7 +8,6 @@ using command::Command;
 using command::OnInterrupt;
 using command::Option;
 using command::OptionList;
-using command::run_client;
 
 namespace {
 
@@ -47,24 +46,23 @@ examples
   weir restore /backup/2026-11-28 --topic clicks --dry-run
 )";
 
-std::function<int()> declare_restore(OptionList& options) {
-  const auto args = std::make_shared<RestoreArgs>();
-  options.cluster(args->cluster);
-  options.text("--from,dir", args->dir).required();
-  options.texts("--topic", args->topics);
-  options.flag("--no-groups", args->no_groups);
-  const Option no_sql = options.flag("--no-sql", args->no_sql);
-  options.flag("--no-pause", args->no_pause).excludes(no_sql);
-  options.number("--replicas", args->replicas, 1, 32'767);
-  options.texts("--config", args->configs);
-  const Option resume = options.flag("--resume", args->resume);
-  options.flag("--overwrite", args->overwrite).excludes(resume);
-  options.flag("--dry-run", args->dry_run);
-  return [args] { return run_client(*args, args->cluster, &run_restore, OnInterrupt::kStop); };
+void declare_restore(OptionList& options, RestoreArgs& args) {
+  options.cluster(args.cluster);
+  options.text("--from,dir", args.dir).required();
+  options.texts("--topic", args.topics);
+  options.flag("--no-groups", args.no_groups);
+  const Option no_sql = options.flag("--no-sql", args.no_sql);
+  options.flag("--no-pause", args.no_pause).excludes(no_sql);
+  options.number("--replicas", args.replicas, 1, 32'767);
+  options.texts("--config", args.configs);
+  const Option resume = options.flag("--resume", args.resume);
+  options.flag("--overwrite", args.overwrite).excludes(resume);
+  options.flag("--dry-run", args.dry_run);
 }
 
 }  // namespace
 
-extern constinit const Command kRestoreCommand{"restore", kRestorePage, &declare_restore};
+extern constinit const Command kRestoreCommand{"restore", kRestorePage,
+                                               &command::with_cluster<declare_restore, run_restore, OnInterrupt::kStop>};
 
 }  // namespace weir::backup

@@ -3,32 +3,17 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
+#include "weir/bench/bench_command.h"
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/own_connection.h"
-#include "weir/command/amounts.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/own_process.h"
-#include "weir/command/progress.h"
 
 namespace weir::bench {
 
-using command::ClientContext;
-using command::ClusterArgs;
-using command::Command;
-using command::OnInterrupt;
-using command::OptionList;
-using command::Progress;
-using command::bytes_text;
-using command::count_text;
-using command::duration_text;
-using command::json_string;
 using command::kUsage;
 using command::make_room_for_connections;
-using command::report;
-using command::run_client;
-using runtime::Task;
 
 namespace {
 
@@ -142,17 +127,16 @@ int bench_connections(const ConnectionsArgs& args) {
   return run_client(args, args.cluster, &hold_connections, OnInterrupt::kStop);
 }
 
-std::function<int()> declare_connections(OptionList& options) {
-  const auto args = std::make_shared<ConnectionsArgs>();
-  options.cluster(args->cluster);
-  options.number("count", args->count, 1, 1'000'000);
-  options.number("--pid", args->pid, 1, INT32_MAX);
-  options.duration("--hold", args->hold_ms);
-  return [args] { return bench_connections(*args); };
+void declare_connections(OptionList& options, ConnectionsArgs& args) {
+  options.cluster(args.cluster);
+  options.number("count", args.count, 1, 1'000'000);
+  options.number("--pid", args.pid, 1, INT32_MAX);
+  options.duration("--hold", args.hold_ms);
 }
 
 }  // namespace
 
-extern constinit const Command kBenchConnectionsCommand{"bench connections", kConnectionsPage, &declare_connections};
+extern constinit const Command kBenchConnectionsCommand{"bench connections", kConnectionsPage,
+                                                        &command::action<declare_connections, bench_connections>};
 
 }  // namespace weir::bench

@@ -1,13 +1,8 @@
 // weir bench consume.
+#include "weir/bench/bench_command.h"
 #include "weir/bench/loads.h"
-#include "weir/command/command.h"
 
 namespace weir::bench {
-
-using command::Command;
-using command::OnInterrupt;
-using command::run_client;
-
 namespace {
 
 constexpr std::string_view kBenchConsumePage = R"(weir bench consume: measure consume throughput
@@ -41,20 +36,19 @@ Task<Result<void>> bench_consume(ClientContext& context, LoadArgs args) {
   co_return co_await run_load(context, std::move(args), {.name = "consume", .reads = true});
 }
 
-std::function<int()> declare_bench_consume(OptionList& options) {
-  const auto args = std::make_shared<LoadArgs>();
-  declare_target_options(options, *args);
-  declare_consumer_options(options, *args);
-  options.one_of("--from", args->from, {"beginning", "end"});
-  options.number("--connections", args->connections, 1, 10'000);
-  options.number("--count", args->count);
-  options.duration("--duration", args->duration_ms);
-  options.duration("--warm-up", args->warm_up_ms);
-  return [args] { return run_client(*args, args->cluster, &bench_consume, OnInterrupt::kStop); };
+void declare_bench_consume(OptionList& options, LoadArgs& args) {
+  declare_target_options(options, args);
+  declare_consumer_options(options, args);
+  options.one_of("--from", args.from, {"beginning", "end"});
+  options.number("--connections", args.connections, 1, 10'000);
+  options.number("--count", args.count);
+  options.duration("--duration", args.duration_ms);
+  options.duration("--warm-up", args.warm_up_ms);
 }
 
 }  // namespace
 
-extern constinit const Command kBenchConsumeCommand{"bench consume", kBenchConsumePage, &declare_bench_consume};
+extern constinit const Command kBenchConsumeCommand{"bench consume", kBenchConsumePage,
+                                                    &with_cluster<declare_bench_consume, bench_consume, OnInterrupt::kStop>};
 
 }  // namespace weir::bench

@@ -1,13 +1,8 @@
 // weir bench e2e.
+#include "weir/bench/bench_command.h"
 #include "weir/bench/loads.h"
-#include "weir/command/command.h"
 
 namespace weir::bench {
-
-using command::Command;
-using command::OnInterrupt;
-using command::run_client;
-
 namespace {
 
 constexpr std::string_view kBenchE2ePage = R"(weir bench e2e: measure end-to-end latency from producer to consumer
@@ -41,19 +36,18 @@ Task<Result<void>> bench_e2e(ClientContext& context, LoadArgs args) {
   co_return co_await run_load(context, std::move(args), {.name = "e2e", .writes = true, .reads = true});
 }
 
-std::function<int()> declare_bench_e2e(OptionList& options) {
-  const auto args = std::make_shared<LoadArgs>();
-  args->rate = 10'000;
-  args->record_bytes = 100;
-  args->linger_ms = 0;
-  declare_target_options(options, *args);
-  declare_producer_options(options, *args);
-  declare_consumer_options(options, *args);
-  return [args] { return run_client(*args, args->cluster, &bench_e2e, OnInterrupt::kStop); };
+void declare_bench_e2e(OptionList& options, LoadArgs& args) {
+  args.rate = 10'000;
+  args.record_bytes = 100;
+  args.linger_ms = 0;
+  declare_target_options(options, args);
+  declare_producer_options(options, args);
+  declare_consumer_options(options, args);
 }
 
 }  // namespace
 
-extern constinit const Command kBenchE2eCommand{"bench e2e", kBenchE2ePage, &declare_bench_e2e};
+extern constinit const Command kBenchE2eCommand{"bench e2e", kBenchE2ePage,
+                                                &with_cluster<declare_bench_e2e, bench_e2e, OnInterrupt::kStop>};
 
 }  // namespace weir::bench

@@ -7,12 +7,9 @@
 
 #include <string>
 
-#include "weir/command/client_command.h"
+#include "weir/bench/bench_command.h"
 
 namespace weir::bench {
-
-using command::ClientContext;
-using runtime::Task;
 
 // What the members tell of themselves.
 struct GroupBoard {

@@ -4,31 +4,20 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
+#include "weir/bench/bench_command.h"
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/group_member.h"
 #include "weir/client/admin_groups.h"
-#include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/own_process.h"
-#include "weir/command/progress.h"
 #include "weir/command/table.h"
 
 namespace weir::bench {
 
-using command::ClusterArgs;
-using command::Command;
-using command::OnInterrupt;
-using command::OptionList;
-using command::Progress;
 using command::Table;
-using command::bytes_text;
-using command::duration_text;
-using command::json_string;
 using command::kUsage;
 using command::make_room_for_connections;
-using command::report;
-using command::run_client;
 
 namespace {
 
@@ -236,19 +225,17 @@ int bench_groups(const GroupsArgs& args) {
   return run_client(args, args.cluster, &run_bench_groups, OnInterrupt::kStop);
 }
 
-std::function<int()> declare_groups(OptionList& options) {
-  const auto args = std::make_shared<GroupsArgs>();
-  options.cluster(args->cluster);
-  options.number("--members", args->members, 1, 100'000);
-  options.number("--pid", args->pid, 1, INT32_MAX);
-  options.number("--rounds", args->rounds, 1, 1000);
-  options.duration("--heartbeat", args->heartbeat_ms);
-  options.duration("--session", args->session_ms, INT32_MAX);
-  return [args] { return bench_groups(*args); };
+void declare_groups(OptionList& options, GroupsArgs& args) {
+  options.cluster(args.cluster);
+  options.number("--members", args.members, 1, 100'000);
+  options.number("--pid", args.pid, 1, INT32_MAX);
+  options.number("--rounds", args.rounds, 1, 1000);
+  options.duration("--heartbeat", args.heartbeat_ms);
+  options.duration("--session", args.session_ms, INT32_MAX);
 }
 
 }  // namespace
 
-extern constinit const Command kBenchGroupsCommand{"bench groups", kGroupsPage, &declare_groups};
+extern constinit const Command kBenchGroupsCommand{"bench groups", kGroupsPage, &command::action<declare_groups, bench_groups>};
 
 }  // namespace weir::bench

@@ -6,13 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "weir/command/client_command.h"
-#include "weir/command/option_list.h"
+#include "weir/bench/bench_command.h"
 
 namespace weir::bench {
-
-using command::ClusterArgs;
-using command::OptionList;
 
 struct LoadArgs {
   ClusterArgs cluster;

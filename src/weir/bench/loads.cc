@@ -5,24 +5,18 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
+#include "weir/bench/bench_command.h"
 #include "weir/bench/bench_topic.h"
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/reader.h"
 #include "weir/bench/summary.h"
 #include "weir/bench/writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/own_process.h"
-#include "weir/command/progress.h"
 
 namespace weir::bench {
 
-using command::Progress;
-using command::bytes_text;
-using command::count_text;
-using command::counted;
-using command::duration_text;
 using command::own_cpu_seconds;
-using command::report;
 
 namespace {
 

@@ -3,12 +3,10 @@
 
 #include <string_view>
 
+#include "weir/bench/bench_command.h"
 #include "weir/bench/load_args.h"
 
 namespace weir::bench {
-
-using command::ClientContext;
-using runtime::Task;
 
 struct LoadKind {
   std::string_view name;  // command name

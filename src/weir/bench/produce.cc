@@ -1,13 +1,8 @@
 // weir bench produce.
+#include "weir/bench/bench_command.h"
 #include "weir/bench/loads.h"
-#include "weir/command/command.h"
 
 namespace weir::bench {
-
-using command::Command;
-using command::OnInterrupt;
-using command::run_client;
-
 namespace {
 
 constexpr std::string_view kBenchProducePage = R"(weir bench produce: measure produce throughput and latency
@@ -51,16 +46,15 @@ Task<Result<void>> bench_produce(ClientContext& context, LoadArgs args) {
   co_return co_await run_load(context, std::move(args), {.name = "produce", .writes = true});
 }
 
-std::function<int()> declare_bench_produce(OptionList& options) {
-  const auto args = std::make_shared<LoadArgs>();
-  declare_target_options(options, *args);
-  declare_producer_options(options, *args);
-  options.flag("--verify", args->verify);
-  return [args] { return run_client(*args, args->cluster, &bench_produce, OnInterrupt::kStop); };
+void declare_bench_produce(OptionList& options, LoadArgs& args) {
+  declare_target_options(options, args);
+  declare_producer_options(options, args);
+  options.flag("--verify", args.verify);
 }
 
 }  // namespace
 
-extern constinit const Command kBenchProduceCommand{"bench produce", kBenchProducePage, &declare_bench_produce};
+extern constinit const Command kBenchProduceCommand{"bench produce", kBenchProducePage,
+                                                    &with_cluster<declare_bench_produce, bench_produce, OnInterrupt::kStop>};
 
 }  // namespace weir::bench

@@ -5,21 +5,16 @@
 // Shard    one.
 #pragma once
 
-#include <map>
-#include <memory>
 #include <vector>
 
+#include "weir/bench/bench_command.h"
 #include "weir/bench/load.h"
 #include "weir/bench/load_args.h"
 #include "weir/client/fetch_session.h"
 #include "weir/codec/compression.h"
-#include "weir/command/client_command.h"
 #include "weir/record/batch.h"
 
 namespace weir::bench {
-
-using command::ClientContext;
-using runtime::Task;
 
 class LoadReader {
  public:

@@ -2,14 +2,11 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/amounts.h"
+#include "weir/base/amounts.h"
 #include "weir/command/json_text.h"
 
 namespace weir::bench {
 
-using command::bytes_text;
-using command::count_text;
-using command::duration_text;
 using command::json_string;
 
 namespace {

@@ -13,17 +13,14 @@
 #include <memory>
 #include <vector>
 
+#include "weir/bench/bench_command.h"
 #include "weir/bench/load.h"
 #include "weir/bench/load_args.h"
 #include "weir/bench/payload.h"
 #include "weir/client/produce.h"
-#include "weir/command/client_command.h"
 #include "weir/runtime/event.h"
 
 namespace weir::bench {
-
-using command::ClientContext;
-using runtime::Task;
 
 class LoadWriter {
  public:

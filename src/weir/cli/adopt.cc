@@ -4,26 +4,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/command/amounts.h"
-#include "weir/command/command.h"
+#include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/command/json_text.h"
-#include "weir/command/report.h"
-#include "weir/command/table.h"
 #include "weir/node/adopt.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::Option;
-using command::OptionList;
-using command::Table;
-using command::bytes_text;
-using command::json_string;
-using command::kDone;
-using command::kFailed;
-using command::report;
-
 namespace {
 
 constexpr std::string_view kAdoptPage = R"(weir adopt: take over the log directories of a combined Kafka 4 broker and controller
@@ -122,16 +109,17 @@ runtime::Task<Result<int>> adopt_directories(runtime::Environment& environment, 
     WEIR_CO_CHECK(co_await node::undo_adoption(environment, report));
     fmt::print("{}: adoption undone; Kafka can start with all records that were written through Weir\n", report.directories.front().path);
     if (!report.held_topics.empty()) {
-      command::report_warning(fmt::format(
+      report_warning(fmt::format(
           "Kafka ignores weir.retention.readers, and deletes the expired records of these topics even if they are unread: {}\n"
           "to keep them, start Weir again and raise their retention.ms and retention.bytes",
           fmt::join(report.held_topics, ", ")));
     }
     if (!report.dead_letter_groups.empty()) {
-      command::report_warning(fmt::format(
-          "Kafka discards pending dead letters that it cannot write, and these share groups may have some: {}\n"
-          "unless weir_share_dead_letter_pending_records was 0 at shutdown, start Weir again and correct what weir doctor reports",
-          fmt::join(report.dead_letter_groups, ", ")));
+      report_warning(
+          fmt::format("Kafka discards pending dead letters that it cannot write, and these share groups may have some: {}\n"
+                      "unless weir_share_dead_letter_pending_records was 0 at shutdown, start Weir again and correct what weir "
+                      "doctor reports",
+                      fmt::join(report.dead_letter_groups, ", ")));
     }
     co_return kDone;
   }
@@ -170,17 +158,15 @@ int adopt(AdoptArgs args) {
   return process.run(run_adopt, std::move(args));
 }
 
-std::function<int()> declare_adopt(OptionList& options) {
-  const auto args = std::make_shared<AdoptArgs>();
-  options.texts("dirs", args->dirs).required();
-  const Option check = options.flag("--check", args->check);
-  options.flag("--undo", args->undo).excludes(check);
-  options.flag("--json", args->json);
-  return [args] { return adopt(*args); };
+void declare_adopt(OptionList& options, AdoptArgs& args) {
+  options.texts("dirs", args.dirs).required();
+  const Option check = options.flag("--check", args.check);
+  options.flag("--undo", args.undo).excludes(check);
+  options.flag("--json", args.json);
 }
 
 }  // namespace
 
-extern constinit const Command kAdoptCommand{"adopt", kAdoptPage, &declare_adopt};
+extern constinit const Command kAdoptCommand{"adopt", kAdoptPage, &command::action<declare_adopt, adopt>};
 
 }  // namespace weir::cli

@@ -6,24 +6,16 @@
 
 #include "weir/base/split.h"
 #include "weir/base/text.h"
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
+#include "weir/codec/json_members.h"
 #include "weir/command/node_client.h"
-#include "weir/command/table.h"
 #include "weir/command/terminal_output.h"
-#include "weir/command/text_width.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
-using command::Command;
-using command::iso_text;
 using command::NodeArgs;
 using command::NodeClient;
-using command::OptionList;
-using command::printable;
 using command::run_node_command;
-using command::Table;
-using runtime::Task;
 
 namespace {
 
@@ -77,10 +69,9 @@ std::string time_of_field(const codec::JsonValue& object, std::string_view name)
 
 std::string row_text(const codec::JsonValue& firing) {
   std::string text;
-  const codec::JsonValue* const row = firing.field("row");
-  if (row == nullptr) return text;
-  for (const codec::JsonField& field : row->fields) {
-    text += fmt::format("{}{}={}", text.empty() ? "" : ", ", field.name, text_of_field(*row, field.name));
+  const codec::JsonValue& row = member_or_null(firing, "row");
+  for (const codec::JsonField& field : row.fields) {
+    text += fmt::format("{}{}={}", text.empty() ? "" : ", ", field.name, text_of_field(row, field.name));
   }
   return text;
 }
@@ -169,12 +160,10 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
   if (const std::string time = time_of_field(firing, "resolved_at"); !time.empty()) fmt::print("resolved  {}\n", printable(time));
   if (const std::string error = text_of_field(firing, "error"); !error.empty()) fmt::print("error     {}\n", printable(error));
   if (is_sent_email(firing)) co_await note_missing_mail_server(node);
-  if (const codec::JsonValue* const messages = firing.field("messages")) {
-    for (const codec::JsonValue& message : messages->items) {
-      fmt::print("\nto        {}\nsubject   {}\n\n", printable(text_of_field(message, "to")),
-                 printable(text_of_field(message, "subject")));
-      print_lines(text_of_field(message, "body"));
-    }
+  for (const codec::JsonValue& message : member_or_null(firing, "messages").items) {
+    fmt::print("\nto        {}\nsubject   {}\n\n", printable(text_of_field(message, "to")),
+               printable(text_of_field(message, "subject")));
+    print_lines(text_of_field(message, "body"));
   }
   const codec::JsonValue* const records = firing.field("records");
   if (records == nullptr) co_return Result<void>();
@@ -188,27 +177,31 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_list(OptionList& options) {
-  const auto args = std::make_shared<AlertArgs>();
-  options.text("name", args->name);
-  options.number("--limit", args->limit, 1, 10'000);
-  options.flag("--json", args->node.json);
-  command::add_node_options(options, args->node);
-  return [args] { return run_node_command(args->node, [args](NodeClient& node) { return list(node, *args); }); };
+void declare_list(OptionList& options, AlertArgs& args) {
+  options.text("name", args.name);
+  options.number("--limit", args.limit, 1, 10'000);
+  options.flag("--json", args.node.json);
+  command::add_node_options(options, args.node);
 }
 
-std::function<int()> declare_show(OptionList& options) {
-  const auto args = std::make_shared<AlertArgs>();
-  options.text("id", args->id).required();
-  options.flag("--json", args->node.json);
-  command::add_node_options(options, args->node);
-  return [args] { return run_node_command(args->node, [args](NodeClient& node) { return show(node, *args); }); };
+int start_list(const AlertArgs& args) {
+  return run_node_command(args.node, [&args](NodeClient& node) { return list(node, args); });
+}
+
+void declare_show(OptionList& options, AlertArgs& args) {
+  options.text("id", args.id).required();
+  options.flag("--json", args.node.json);
+  command::add_node_options(options, args.node);
+}
+
+int start_show(const AlertArgs& args) {
+  return run_node_command(args.node, [&args](NodeClient& node) { return show(node, args); });
 }
 
 }  // namespace
 
 extern constinit const Command kAlertCommand{"alert", kAlertPage, nullptr};
-extern constinit const Command kAlertListCommand{"alert list", kListPage, &declare_list};
-extern constinit const Command kAlertShowCommand{"alert show", kShowPage, &declare_show};
+extern constinit const Command kAlertListCommand{"alert list", kListPage, &command::action<declare_list, start_list>};
+extern constinit const Command kAlertShowCommand{"alert show", kShowPage, &command::action<declare_show, start_show>};
 
 }  // namespace weir::cli

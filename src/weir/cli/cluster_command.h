@@ -1,16 +1,17 @@
 // What each command that connects to a cluster needs, under the names that the commands use.
 #pragma once
 
+#include "weir/cli/any_command.h"
 #include "weir/command/client_command.h"
-#include "weir/command/command.h"
 
 namespace weir::cli {
 
 using command::ClientContext;
 using command::ClusterArgs;
-using command::Command;
-using command::OptionList;
+using command::explain_topic_error;
+using command::find_topic;
+using command::OnInterrupt;
 using command::run_client;
-using runtime::Task;
+using command::with_cluster;
 
 }  // namespace weir::cli

@@ -1,14 +1,9 @@
 // weir completion: shell scripts that call `weir __complete` (command/complete.h).
 #include <cstdio>
 
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::kDone;
-using command::OptionList;
-
 namespace {
 
 constexpr std::string_view kCompletionPage = R"(weir completion: print a shell completion script
@@ -91,14 +86,13 @@ int print_script(std::string_view shell) {
   return kDone;
 }
 
-std::function<int()> declare_completion(OptionList& options) {
-  const auto shell = std::make_shared<std::string>();
-  options.one_of("shell", *shell, {"bash", "zsh", "fish"}).required();
-  return [shell] { return print_script(*shell); };
+void declare_completion(OptionList& options, std::string& shell) {
+  options.one_of("shell", shell, {"bash", "zsh", "fish"}).required();
 }
 
 }  // namespace
 
-extern constinit const Command kCompletionCommand{"completion", kCompletionPage, &declare_completion};
+extern constinit const Command kCompletionCommand{"completion", kCompletionPage,
+                                                  &command::action<declare_completion, print_script>};
 
 }  // namespace weir::cli

@@ -15,21 +15,13 @@
 #include "weir/cli/stall_report.h"
 #include "weir/client/consumer.h"
 #include "weir/command/gaps.h"
-#include "weir/command/output.h"
 #include "weir/command/partition_list.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
-using command::OnInterrupt;
-using command::Option;
-using command::When;
-using command::find_topic;
 using command::is_reader_gone;
-using command::iso_text;
 using command::parse_partitions;
 using command::parse_when;
-using command::report;
 using command::report_gaps;
 using command::time_hint;
 using command::write_output;
@@ -295,41 +287,39 @@ namespace {
 int consume(const ConsumeArgs& args) {
   if (args.idle_ms && !args.group && !args.share_group) {
     command::report(Error(ErrorCode::kInvalidArgument, "--idle requires --group or --share-group; without a group, weir consume exits at the end of the topic"));
-    return command::kUsage;
+    return kUsage;
   }
   if (args.share_group) return run_client(args, args.cluster, &run_consume_share, OnInterrupt::kStop);
   if (args.group) return run_client(args, args.cluster, &run_consume_group, OnInterrupt::kStop);
   return run_client(args, args.cluster, &run_consume);
 }
 
-std::function<int()> declare_consume(OptionList& options) {
-  const auto args = std::make_shared<ConsumeArgs>();
-  options.cluster(args->cluster);
-  options.text("topic", args->topic).required();
-  options.text("--from", args->from);
-  options.text("--until", args->until);
-  options.texts("--partition,-p", args->partitions);
-  options.texts("--where", args->where);
-  options.text("--format", args->format);
-  const Option decode = options.flag("--decode", args->decode);
-  options.flag("--no-decode", args->no_decode).excludes(decode);
-  options.number("--max,-n", args->max);
-  const Option follow = options.flag("--follow,-f", args->follow);
+void declare_consume(OptionList& options, ConsumeArgs& args) {
+  options.cluster(args.cluster);
+  options.text("topic", args.topic).required();
+  options.text("--from", args.from);
+  options.text("--until", args.until);
+  options.texts("--partition,-p", args.partitions);
+  options.texts("--where", args.where);
+  options.text("--format", args.format);
+  const Option decode = options.flag("--decode", args.decode);
+  options.flag("--no-decode", args.no_decode).excludes(decode);
+  options.number("--max,-n", args.max);
+  const Option follow = options.flag("--follow,-f", args.follow);
   options.flag("--exit-at-end,-e").excludes(follow);  // the default, for those who know it from kcat
-  options.flag("--read-committed", args->read_committed);
-  const Option group = options.text("--group,-G", args->group);
-  options.text("--instance", args->instance).needs(group);
-  options.any_of("--assignor", args->assignors, {"range", "roundrobin", "cooperative-sticky"}).needs(group);
-  options.duration("--session", args->session_ms, INT32_MAX).needs(group);
-  const Option share_group = options.text("--share-group", args->share_group).excludes(group);
-  const Option reject = options.flag("--reject", args->reject).needs(share_group);
-  options.flag("--release", args->release).needs(share_group).excludes(reject);
-  options.duration("--idle", args->idle_ms);
-  return [args] { return consume(*args); };
+  options.flag("--read-committed", args.read_committed);
+  const Option group = options.text("--group,-G", args.group);
+  options.text("--instance", args.instance).needs(group);
+  options.any_of("--assignor", args.assignors, {"range", "roundrobin", "cooperative-sticky"}).needs(group);
+  options.duration("--session", args.session_ms, INT32_MAX).needs(group);
+  const Option share_group = options.text("--share-group", args.share_group).excludes(group);
+  const Option reject = options.flag("--reject", args.reject).needs(share_group);
+  options.flag("--release", args.release).needs(share_group).excludes(reject);
+  options.duration("--idle", args.idle_ms);
 }
 
 }  // namespace
 
-extern constinit const Command kConsumeCommand{"consume", kConsumePage, &declare_consume};
+extern constinit const Command kConsumeCommand{"consume", kConsumePage, &command::action<declare_consume, consume>};
 
 }  // namespace weir::cli

@@ -17,7 +17,6 @@
 
 namespace weir::cli {
 
-using command::find_topic;
 using command::is_reader_gone;
 using command::report_gaps;
 using command::write_output;

@@ -1,13 +1,9 @@
 // What `weir consume` does once there is a connection: by itself, or as a member of a consumer group.
 #pragma once
 
-#include "weir/command/client_command.h"
+#include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using runtime::Task;
 
 struct ConsumeArgs {
   ClusterArgs cluster;

@@ -5,11 +5,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
+
 namespace weir::cli {
-
-using command::iso_text;
-using command::When;
-
 namespace {
 
 constexpr std::string_view kEarlierRecordsDeleted = "; earlier records have been deleted by retention or delete-records";

@@ -1,15 +1,10 @@
 // weir doc configuration: generates docs/configuration.md.
 #include <fmt/format.h>
 
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 #include "weir/node/config_page.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::kDone;
-using command::OptionList;
-
 namespace {
 
 constexpr std::string_view kDocPage = R"(weir doc: generate reference documentation
@@ -17,16 +12,15 @@ constexpr std::string_view kDocPage = R"(weir doc: generate reference documentat
 usage: weir doc configuration > docs/configuration.md
 )";
 
-std::function<int()> declare_doc_configuration(OptionList&) {
-  return [] {
-    fmt::print("{}", node::configuration_page());
-    return kDone;
-  };
+int print_configuration_page() {
+  fmt::print("{}", node::configuration_page());
+  return kDone;
 }
 
 }  // namespace
 
 extern constinit const Command kDocCommand{"doc", kDocPage, nullptr};
-extern constinit const Command kDocConfigurationCommand{"doc configuration", kDocPage, &declare_doc_configuration};
+extern constinit const Command kDocConfigurationCommand{"doc configuration", kDocPage,
+                                                        &command::action<print_configuration_page>};
 
 }  // namespace weir::cli

@@ -4,21 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/load_config.h"
-#include "weir/command/command.h"
-#include "weir/command/report.h"
 #include "weir/metadata/format.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::kDone;
-using command::kFailed;
-using command::kUsage;
-using command::report;
-using command::report_warning;
-
 namespace {
 
 constexpr std::string_view kFormatPage = R"(weir format: format a data directory before its first use
@@ -83,16 +74,14 @@ int format(const FormatArgs& args) {
   return process.run(run_format, wanted);
 }
 
-std::function<int()> declare_format(OptionList& options) {
-  const auto args = std::make_shared<FormatArgs>();
-  declare_config(options, args->config);
-  options.text("--cluster-id", args->cluster_id);
-  options.text("--release-version", args->release);
-  return [args] { return format(*args); };
+void declare_format(OptionList& options, FormatArgs& args) {
+  declare_config(options, args.config);
+  options.text("--cluster-id", args.cluster_id);
+  options.text("--release-version", args.release);
 }
 
 }  // namespace
 
-extern constinit const Command kFormatCommand{"format", kFormatPage, &declare_format};
+extern constinit const Command kFormatCommand{"format", kFormatPage, &command::action<declare_format, format>};
 
 }  // namespace weir::cli

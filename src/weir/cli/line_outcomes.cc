@@ -4,11 +4,9 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/amounts.h"
+#include "weir/base/amounts.h"
 
 namespace weir::cli {
-
-using command::counted;
 
 void LineOutcomes::on_stored(LinePosition at) {
   if (failed_.empty()) ++stored_before_;

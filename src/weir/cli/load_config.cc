@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/report.h"
 #include "weir/command/whole_file.h"
 #include "weir/runtime/real/cpu_limit.h"
 #include "weir/runtime/real/memory_limits.h"
@@ -17,7 +17,6 @@ extern char** environ;
 namespace weir::cli {
 
 using command::read_whole_file;
-using command::report;
 
 namespace {
 

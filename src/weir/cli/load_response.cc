@@ -45,15 +45,12 @@ Result<LoadResponse> parse_load_response(std::string_view json) {
     if (std::string notice = member_or_null(result, "notice").text; !notice.empty())
       response.notices.push_back(std::move(notice));
   }
-  if (const codec::JsonValue* const changes = body.field("changes")) {
-    for (const codec::JsonValue& change : changes->items) {
-      response.changes.push_back({member_or_null(change, "name").text, member_or_null(change, "kind").text,
-                                  member_or_null(change, "action").text, member_or_null(change, "loses_records").flag,
-                                  !member_or_null(change, "effect").text.empty()});
-      if (const codec::JsonValue* const description = change.field("description")) {
-        for (const codec::JsonValue& sentence : description->items) response.changes.back().description.push_back(sentence.text);
-      }
-    }
+  for (const codec::JsonValue& change : member_or_null(body, "changes").items) {
+    response.changes.push_back({member_or_null(change, "name").text, member_or_null(change, "kind").text,
+                                member_or_null(change, "action").text, member_or_null(change, "loses_records").flag,
+                                !member_or_null(change, "effect").text.empty()});
+    for (const codec::JsonValue& sentence : member_or_null(change, "description").items)
+      response.changes.back().description.push_back(sentence.text);
   }
   return response;
 }

@@ -9,18 +9,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/dump/files.h"
-#include "weir/command/command.h"
-#include "weir/command/report.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-using command::kDone;
-using command::kFailed;
-using command::report;
-
 namespace {
 
 constexpr std::string_view kLogPage = R"(weir log: inspect the files of a log directory
@@ -137,17 +129,15 @@ int log_dump(const LogDumpArgs& args) {
   return found.failed || output.problems() > 0 ? kFailed : kDone;
 }
 
-std::function<int()> declare_log_dump(OptionList& options) {
-  const auto args = std::make_shared<LogDumpArgs>();
-  options.texts("paths", args->paths).required();
-  options.flag("--records", args->records);
-  options.flag("--json", args->json);
-  return [args] { return log_dump(*args); };
+void declare_log_dump(OptionList& options, LogDumpArgs& args) {
+  options.texts("paths", args.paths).required();
+  options.flag("--records", args.records);
+  options.flag("--json", args.json);
 }
 
 }  // namespace
 
 extern constinit const Command kLogCommand{"log", kLogPage, nullptr};
-extern constinit const Command kLogDumpCommand{"log dump", kLogDumpPage, &declare_log_dump};
+extern constinit const Command kLogDumpCommand{"log dump", kLogDumpPage, &command::action<declare_log_dump, log_dump>};
 
 }  // namespace weir::cli

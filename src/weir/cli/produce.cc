@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/input_lines.h"
 #include "weir/cli/line_outcomes.h"
@@ -11,7 +12,6 @@
 #include "weir/cli/record_format.h"
 #include "weir/cli/record_time.h"
 #include "weir/client/transaction.h"
-#include "weir/command/amounts.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
 #include "weir/command/words.h"
@@ -19,15 +19,9 @@
 
 namespace weir::cli {
 
-using command::OnInterrupt;
-using command::Option;
 using command::Progress;
-using command::counted;
-using command::find_topic;
-using command::json_string;
 using command::parse_pair;
 using command::report_hint;
-using command::report_warning;
 
 namespace {
 
@@ -376,36 +370,35 @@ Task<Result<void>> produce(ClientContext& context, ProduceArgs args) {
   co_return co_await lines.run();
 }
 
-std::function<int()> declare_produce(OptionList& options) {
-  const auto args = std::make_shared<ProduceArgs>();
-  options.cluster(args->cluster);
-  options.text("topic", args->topic).required();
-  options.texts("files", args->files);
-  options.one_of("--input", args->input, {"lines", "json", "csv"});
+void declare_produce(OptionList& options, ProduceArgs& args) {
+  options.cluster(args.cluster);
+  options.text("topic", args.topic).required();
+  options.texts("files", args.files);
+  options.one_of("--input", args.input, {"lines", "json", "csv"});
   for (const std::string_view name : codec::CsvOptions::kNames) {
-    options.parsed(fmt::format("--{}", name).c_str(), [args, name](const std::string& value) {
-      args->has_csv_option = true;
-      return args->csv.set(name, value);
+    options.parsed(fmt::format("--{}", name).c_str(), [&args, name](const std::string& value) {
+      args.has_csv_option = true;
+      return args.csv.set(name, value);
     });
   }
-  options.text("--records", args->records);
-  options.flag("--whole", args->whole);
-  options.text("-k,--separator", args->separator);
-  options.flag("--empty-is-null,-Z", args->empty_is_null);
-  options.flag("--keep-partition", args->keep_partition);
-  options.text("--key", args->key);
-  options.texts("--header", args->headers);
-  options.number("--partition,-p", args->partition, 0, INT32_MAX);
-  options.compression(args->compression);
-  options.one_of("--acks", args->acks, {"all", "1", "0"});
-  const Option id = options.text("--transactional-id", args->transactional_id);
-  options.number("--transaction-size", args->transaction_size, 1, INT64_MAX).needs(id);
-  options.duration("--transaction-timeout", args->transaction_timeout_ms, INT32_MAX).needs(id);
-  return [args] { return run_client(*args, args->cluster, &produce, OnInterrupt::kStop); };
+  options.text("--records", args.records);
+  options.flag("--whole", args.whole);
+  options.text("-k,--separator", args.separator);
+  options.flag("--empty-is-null,-Z", args.empty_is_null);
+  options.flag("--keep-partition", args.keep_partition);
+  options.text("--key", args.key);
+  options.texts("--header", args.headers);
+  options.number("--partition,-p", args.partition, 0, INT32_MAX);
+  options.compression(args.compression);
+  options.one_of("--acks", args.acks, {"all", "1", "0"});
+  const Option id = options.text("--transactional-id", args.transactional_id);
+  options.number("--transaction-size", args.transaction_size, 1, INT64_MAX).needs(id);
+  options.duration("--transaction-timeout", args.transaction_timeout_ms, INT32_MAX).needs(id);
 }
 
 }  // namespace
 
-extern constinit const Command kProduceCommand{"produce", kProducePage, &declare_produce};
+extern constinit const Command kProduceCommand{"produce", kProducePage,
+                                               &with_cluster<declare_produce, produce, OnInterrupt::kStop>};
 
 }  // namespace weir::cli

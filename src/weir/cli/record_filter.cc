@@ -5,12 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/record_format.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
-using command::When;
 using command::parse_when;
 
 namespace {

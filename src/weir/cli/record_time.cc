@@ -2,15 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/amounts.h"
+#include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/command/units.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
-using command::counted;
-using command::duration_text;
-using command::iso_text;
 using command::kTimespanMaxMs;
 using command::parse_number;
 using command::time_meant;

@@ -9,12 +9,9 @@
 #include <optional>
 #include <string>
 
-#include "weir/command/client_command.h"
+#include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using runtime::Task;
 
 // Returns a warning if the record is already older than `retention_ms`, or if its timestamp seems to be in another unit. In the
 // second case, the warning suggests a corrected value. Performs no I/O.

@@ -5,14 +5,13 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/load_config.h"
 #include "weir/cli/serve_temporary.h"
 #include "weir/cli/serving.h"
 #include "weir/cli/sql_child.h"
 #include "weir/cli/temporary_directory.h"
-#include "weir/command/command.h"
 #include "weir/command/own_process.h"
-#include "weir/command/report.h"
 #include "weir/node/http/descriptor_share.h"
 #include "weir/node/node.h"
 #include "weir/runtime/real/process.h"
@@ -21,8 +20,6 @@
 
 namespace weir::cli {
 
-using command::Command;
-using command::kUsage;
 using command::raise_descriptor_limit;
 
 namespace {
@@ -138,30 +135,30 @@ int serve_temporarily(ServeArgs args) {
   const auto directory = TemporaryDirectory::create();
   if (!directory) {
     command::report(directory.error().message());
-    return command::kFailed;
+    return kFailed;
   }
   args.config.data_dir = (*directory)->path();
   runtime::skips_fsync = true;
   return serve(args);
 }
 
-std::function<int()> declare_serve(OptionList& options) {
-  const auto args = std::make_shared<ServeArgs>();
-  args->started_ns = options.started_ns();
-  declare_config(options, args->config);
-  options.number("--port", args->config.port, 0, 65'534);
-  options.flag("--temporary", args->config.is_temporary);
-  options.text("--host", args->config.host);
-  options.flag("--insecure", args->config.is_insecure);
-  options.text("--join", args->config.join);
-  options.text("--secret-file", args->config.secret_file);
-  options.one_of("--log-level", args->log_level, {"debug", "info", "warning", "error"});
-  options.flag("--log-json", args->log_json);
-  return [args] { return args->config.is_temporary ? serve_temporarily(*args) : serve(*args); };
+void declare_serve(OptionList& options, ServeArgs& args) {
+  args.started_ns = options.started_ns();
+  declare_config(options, args.config);
+  options.number("--port", args.config.port, 0, 65'534);
+  options.flag("--temporary", args.config.is_temporary);
+  options.text("--host", args.config.host);
+  options.flag("--insecure", args.config.is_insecure);
+  options.text("--join", args.config.join);
+  options.text("--secret-file", args.config.secret_file);
+  options.one_of("--log-level", args.log_level, {"debug", "info", "warning", "error"});
+  options.flag("--log-json", args.log_json);
 }
+
+int start_serve(const ServeArgs& args) { return args.config.is_temporary ? serve_temporarily(args) : serve(args); }
 
 }  // namespace
 
-extern constinit const Command kServeCommand{"serve", kServePage, &declare_serve};
+extern constinit const Command kServeCommand{"serve", kServePage, &command::action<declare_serve, start_serve>};
 
 }  // namespace weir::cli

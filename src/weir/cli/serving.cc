@@ -8,22 +8,18 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "weir/cli/any_command.h"
 #include "weir/command/own_process.h"
 #include "weir/command/proc_files.h"
-#include "weir/command/report.h"
 
 namespace weir::cli {
 
 using command::count_entries;
-using command::kDone;
-using command::kFailed;
 using command::kStartTicks;
-using command::kUsage;
 using command::monotonic_ns;
 using command::number_behind;
 using command::own_cpu_seconds;
 using command::proc_text;
-using command::report;
 using command::stat_field;
 
 namespace {

@@ -54,16 +54,15 @@ int run_sql_export(const SqlExportArgs& args) {
   return command::kDone;
 }
 
-std::function<int()> declare_sql_export(command::OptionList& options) {
-  const auto args = std::make_shared<SqlExportArgs>();
-  options.text("file", args->file);
-  options.text("--to", args->engine);
-  options.text("-b,--bootstrap-server", args->bootstrap_servers);
-  return [args] { return run_sql_export(*args); };
+void declare_sql_export(command::OptionList& options, SqlExportArgs& args) {
+  options.text("file", args.file);
+  options.text("--to", args.engine);
+  options.text("-b,--bootstrap-server", args.bootstrap_servers);
 }
 
 }  // namespace
 
-extern constinit const command::Command kSqlExportCommand{"sql export", kSqlExportPage, &declare_sql_export};
+extern constinit const command::Command kSqlExportCommand{"sql export", kSqlExportPage,
+                                                          &command::action<declare_sql_export, run_sql_export>};
 
 }  // namespace weir::cli

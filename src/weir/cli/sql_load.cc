@@ -6,12 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/load_response.h"
 #include "weir/codec/percent.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
 #include "weir/command/node_client.h"
-#include "weir/command/report.h"
 #include "weir/command/terminal_output.h"
 #include "weir/command/whole_file.h"
 #include "weir/sql/prepare.h"
@@ -19,16 +18,10 @@
 
 namespace weir::cli {
 
-using command::Command;
-using command::kFailed;
-using command::kUsage;
 using command::NodeArgs;
 using command::NodeClient;
-using command::OptionList;
 using command::read_text_file;
-using command::report;
 using command::run_node_command;
-using runtime::Task;
 
 namespace {
 
@@ -108,7 +101,7 @@ Task<Result<bool>> supports_dry_run(NodeClient& node) {
 }
 
 void print_response(const LoadRequest& request, const LoadResponse& response) {
-  for (const std::string& warning : response.warnings) command::report_warning(warning);
+  for (const std::string& warning : response.warnings) report_warning(warning);
   for (const std::string& notice : response.notices) command::report_hint(notice);
   std::vector<std::string> created = sql::outline_of(request.sql).creates;
   for (std::string& name : created) {
@@ -156,10 +149,10 @@ Task<Result<void>> load(NodeClient& node, const LoadRequest& request) {
 int confirm_rebuild(const NodeArgs& args, LoadRequest& request) {
   std::string losses;
   const int code = run_node_command(args, [&](NodeClient& node) { return find_losses(node, request, losses); });
-  if (code != command::kDone || losses.empty()) return code;
+  if (code != kDone || losses.empty()) return code;
   fmt::print(stderr, "{}", losses);
   request.accepts = command::confirm("Rebuild from the remaining records?", false).value_or(false);
-  if (request.accepts) return command::kDone;
+  if (request.accepts) return kDone;
   report("nothing was changed");
   return kFailed;
 }
@@ -207,28 +200,26 @@ int run_load(const LoadArgs& args) {
   const bool can_ask = !args.is_confirmed && !args.is_strict && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
   // Queries and INSERT rebuild nothing, and have no dry run.
   if (can_ask && !sql::outline_of(request->sql).has_query) {
-    if (const int code = confirm_rebuild(args.node, *request); code != command::kDone) return code;
+    if (const int code = confirm_rebuild(args.node, *request); code != kDone) return code;
   }
   return run_node_command(args.node, [&](NodeClient& node) { return load(node, *request); });
 }
 
-std::function<int()> declare_load(OptionList& options) {
-  const auto args = std::make_shared<LoadArgs>();
-  options.text("file", args->file);
-  options.text("-e,--execute", args->text);
-  options.text("--unit", args->unit);
-  options.text("--schema", args->schema);
-  options.text("--role", args->role);
-  options.flag("--live", args->is_live);
-  options.flag("--dry-run", args->is_dry_run);
-  options.flag("--strict", args->is_strict);
-  options.flag("-y,--yes", args->is_confirmed);
-  command::add_node_options(options, args->node);
-  return [args] { return run_load(*args); };
+void declare_load(OptionList& options, LoadArgs& args) {
+  options.text("file", args.file);
+  options.text("-e,--execute", args.text);
+  options.text("--unit", args.unit);
+  options.text("--schema", args.schema);
+  options.text("--role", args.role);
+  options.flag("--live", args.is_live);
+  options.flag("--dry-run", args.is_dry_run);
+  options.flag("--strict", args.is_strict);
+  options.flag("-y,--yes", args.is_confirmed);
+  command::add_node_options(options, args.node);
 }
 
 }  // namespace
 
-extern constinit const Command kSqlLoadCommand{"sql load", kLoadPage, &declare_load};
+extern constinit const Command kSqlLoadCommand{"sql load", kLoadPage, &command::action<declare_load, run_load>};
 
 }  // namespace weir::cli

@@ -5,26 +5,18 @@
 #include <fmt/format.h>
 
 #include "weir/base/topic_name.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/cli/load_config.h"
 #include "weir/cli/serving.h"
 #include "weir/client/bootstrap.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/own_process.h"
-#include "weir/command/report.h"
 #include "weir/command/whole_file.h"
 #include "weir/node/sql/standalone_sql.h"
 
 namespace weir::cli {
 
-using command::ClusterArgs;
-using command::Command;
-using command::kFailed;
-using command::kUsage;
 using command::monotonic_ns;
 using command::read_text_file;
-using command::report;
-using command::report_warning;
 
 namespace {
 
@@ -149,24 +141,22 @@ int run_file(RunArgs args) {
   return process.run(serve_until_signal, &process, &serve);
 }
 
-std::function<int()> declare_run(OptionList& options) {
-  const auto args = std::make_shared<RunArgs>();
-  options.text("file", args->file).required();
-  options.bootstrap(args->cluster.bootstrap);
-  options.text("--state-dir", args->state_dir);
-  options.text("--group", args->group);
-  options.text("--member", args->member);
-  options.text("--http", args->http);
-  options.text("--proxy", args->proxy);
-  options.text("--proxy-exclude", args->proxy_exclusions);
-  options.text("--config", args->config.file);
-  options.texts("--override", args->config.overrides);
-  options.one_of("--log-level", args->log_level, {"debug", "info", "warning", "error"});
-  return [args] { return run_file(*args); };
+void declare_run(OptionList& options, RunArgs& args) {
+  options.text("file", args.file).required();
+  options.bootstrap(args.cluster.bootstrap);
+  options.text("--state-dir", args.state_dir);
+  options.text("--group", args.group);
+  options.text("--member", args.member);
+  options.text("--http", args.http);
+  options.text("--proxy", args.proxy);
+  options.text("--proxy-exclude", args.proxy_exclusions);
+  options.text("--config", args.config.file);
+  options.texts("--override", args.config.overrides);
+  options.one_of("--log-level", args.log_level, {"debug", "info", "warning", "error"});
 }
 
 }  // namespace
 
-extern constinit const Command kSqlRunCommand{"sql run", kRunPage, &declare_run};
+extern constinit const Command kSqlRunCommand{"sql run", kRunPage, &command::action<declare_run, run_file>};
 
 }  // namespace weir::cli

@@ -146,15 +146,14 @@ int run_sql_tests(const SqlTestArgs& args) {
   return totals.failed > 0 ? command::kFailed : command::kDone;
 }
 
-std::function<int()> declare_sql_test(command::OptionList& options) {
-  const auto args = std::make_shared<SqlTestArgs>();
-  options.texts("file", args->paths).required();
-  options.text("--run", args->filter);
-  return [args] { return run_sql_tests(*args); };
+void declare_sql_test(command::OptionList& options, SqlTestArgs& args) {
+  options.texts("file", args.paths).required();
+  options.text("--run", args.filter);
 }
 
 }  // namespace
 
-extern constinit const command::Command kSqlTestCommand{"sql test", kSqlTestPage, &declare_sql_test};
+extern constinit const command::Command kSqlTestCommand{"sql test", kSqlTestPage,
+                                                        &command::action<declare_sql_test, run_sql_tests>};
 
 }  // namespace weir::cli

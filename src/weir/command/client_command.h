@@ -5,6 +5,7 @@
 
 #include "weir/client/admin.h"
 #include "weir/client/bootstrap.h"
+#include "weir/command/command.h"
 #include "weir/command/exit_code.h"
 #include "weir/command/report.h"
 #include "weir/runtime/real/process.h"
@@ -68,6 +69,17 @@ template <typename Args>
 int run_client(const Args& args, const ClusterArgs& where, Task<Result<void>> (*command)(ClientContext&, Args),
                OnInterrupt on_interrupt = OnInterrupt::kEnd) {
   return run_client(where, [&](ClientContext& context) { return command(context, args); }, on_interrupt);
+}
+
+// A value for Command::declare that passes `kRun` to run_client(). The arguments are ClusterArgs, or have them in `cluster`.
+template <auto kDeclare, auto kRun, OnInterrupt kOnInterrupt = OnInterrupt::kEnd>
+std::function<int()> with_cluster(OptionList& options) {
+  return bind_options(options, kDeclare, [](const auto& args) {
+    if constexpr (requires { args.cluster; })
+      return run_client(args, args.cluster, kRun, kOnInterrupt);
+    else
+      return run_client(args, args, kRun, kOnInterrupt);
+  });
 }
 
 }  // namespace weir::command

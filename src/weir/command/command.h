@@ -1,12 +1,9 @@
 // The definition of a command: its help page, options and action. Each command has its own file.
 //
-//   std::function<int()> declare_check(OptionList& options) {
-//     const auto args = std::make_shared<CheckArgs>();
-//     options.number("--events", args->events);
-//     return [args] { return check(*args); };
-//   }
+//   void declare_check(OptionList& options, CheckArgs& args) { options.number("--events", args.events); }
+//   int check(const CheckArgs& args);
 //
-//   extern constinit const Command kCheckCommand{"demo check", kCheckPage, &declare_check};
+//   extern constinit const Command kCheckCommand{"demo check", kCheckPage, &action<declare_check, check>};
 //
 // In a page, the line "  {connection options}" stands for -b, --command-config and --data-dir, and "  {credential options}" for
 // the last two.
@@ -29,5 +26,25 @@ struct Command {
   std::function<int()> (*declare)(OptionList& options);  // null if the command only has subcommands
   const char* alias = nullptr;                           // a former last word of `path`; accepted, but not shown or suggested
 };
+
+// Declares the options in a new `Args`, which lives as long as the returned action.
+template <typename Args, typename Run>
+std::function<int()> bind_options(OptionList& options, void (*declare)(OptionList&, Args&), Run run) {
+  const auto args = std::make_shared<Args>();
+  declare(options, *args);
+  return [args, run] { return run(*args); };
+}
+
+// A value for Command::declare. `kRun` takes the parsed arguments and returns the exit code. See also with_cluster().
+template <auto kDeclare, auto kRun>
+std::function<int()> action(OptionList& options) {
+  return bind_options(options, kDeclare, kRun);
+}
+
+// The same for a command without options.
+template <auto kRun>
+std::function<int()> action(OptionList& /*options*/) {
+  return kRun;
+}
 
 }  // namespace weir::command

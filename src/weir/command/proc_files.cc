@@ -2,11 +2,11 @@
 
 #include <dirent.h>
 
-#include <charconv>
 #include <cstdio>
 #include <cstring>
 
 #include "weir/base/assert.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::command {
@@ -29,9 +29,7 @@ uint64_t stat_field(const std::string& stat, size_t number) {
   // The second field is the program's name in brackets, and may hold anything.
   size_t at = stat.rfind(')');
   for (size_t field = 2; field < number && at != std::string::npos; ++field) at = stat.find(' ', at + 1);
-  uint64_t value = 0;
-  if (at != std::string::npos) std::from_chars(stat.data() + at + 1, stat.data() + stat.size(), value);
-  return value;
+  return at == std::string::npos ? 0 : parse_prefix<uint64_t>(std::string_view(stat).substr(at + 1));
 }
 
 uint64_t count_entries(const std::string& dir) {

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/amounts.h"
+#include "weir/base/amounts.h"
 #include "weir/command/text_width.h"
 
 namespace weir::command {

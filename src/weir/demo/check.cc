@@ -96,18 +96,16 @@ int run_check(const DemoCheckArgs& args) {
       [&](runtime::Environment& env, DemoSession& session, runtime::StopToken stop) { return check(env, session, args, stop); });
 }
 
-std::function<int()> declare_check(OptionList& options) {
-  const auto args = std::make_shared<DemoCheckArgs>();
-  options.number("--events", args->events, 1, INT64_MAX);
-  options.number("--kills", args->kills, 0, 10'000);
-  options.bootstrap(args->bootstrap);
-  options.number("--seed", args->seed, 0, INT64_MAX);
-  options.flag("--keep", args->keep);
-  return [args] { return run_check(*args); };
+void declare_check(OptionList& options, DemoCheckArgs& args) {
+  options.number("--events", args.events, 1, INT64_MAX);
+  options.number("--kills", args.kills, 0, 10'000);
+  options.bootstrap(args.bootstrap);
+  options.number("--seed", args.seed, 0, INT64_MAX);
+  options.flag("--keep", args.keep);
 }
 
 }  // namespace
 
-extern constinit const Command kDemoCheckCommand{"demo check", kCheckPage, &declare_check};
+extern constinit const Command kDemoCheckCommand{"demo check", kCheckPage, &command::action<declare_check, run_check>};
 
 }  // namespace weir::demo

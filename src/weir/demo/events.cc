@@ -166,22 +166,20 @@ int print_events(const EventsArgs& args) {
   });
 }
 
-std::function<int()> declare_events(OptionList& options) {
-  const auto args = std::make_shared<EventsArgs>();
-  options.number("--seed", args->seed);
-  options.number("--count", args->count);
-  options.number("--first", args->first);
-  options.number("--rate", args->rate);
-  options.number("--users", args->users, 1, 10'000'000);
-  options.flag("!--no-clock", args->clock);
-  options.flag("--summary", args->summary);
-  options.flag("--scenario,--story", args->story);
-  options.parsed("--share", [args](const std::string& text) { return parse_share(text, *args); });
-  return [args] { return print_events(*args); };
+void declare_events(OptionList& options, EventsArgs& args) {
+  options.number("--seed", args.seed);
+  options.number("--count", args.count);
+  options.number("--first", args.first);
+  options.number("--rate", args.rate);
+  options.number("--users", args.users, 1, 10'000'000);
+  options.flag("!--no-clock", args.clock);
+  options.flag("--summary", args.summary);
+  options.flag("--scenario,--story", args.story);
+  options.parsed("--share", [&args](const std::string& text) { return parse_share(text, args); });
 }
 
 }  // namespace
 
-extern constinit const Command kDemoEventsCommand{"demo events", kEventsPage, &declare_events};
+extern constinit const Command kDemoEventsCommand{"demo events", kEventsPage, &command::action<declare_events, print_events>};
 
 }  // namespace weir::demo

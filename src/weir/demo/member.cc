@@ -15,7 +15,6 @@ using command::ClusterArgs;
 using command::Command;
 using command::OnInterrupt;
 using command::report_warning;
-using command::run_client;
 
 namespace {
 
@@ -177,17 +176,16 @@ Task<Result<void>> run_member(ClientContext& context, MemberArgs args) {
   co_return co_await member.run();
 }
 
-std::function<int()> declare_member(OptionList& options) {
-  const auto args = std::make_shared<MemberArgs>();
-  options.bootstrap(args->cluster.bootstrap);
-  declare_group(options, args->group);
-  options.text("--name", args->cluster.client_id);
-  options.duration("--session", args->session_ms, INT32_MAX);
-  return [args] { return run_client(*args, args->cluster, &run_member, OnInterrupt::kStop); };
+void declare_member(OptionList& options, MemberArgs& args) {
+  options.bootstrap(args.cluster.bootstrap);
+  declare_group(options, args.group);
+  options.text("--name", args.cluster.client_id);
+  options.duration("--session", args.session_ms, INT32_MAX);
 }
 
 }  // namespace
 
-extern constinit const Command kDemoMemberCommand{"demo member", kMemberPage, &declare_member};
+extern constinit const Command kDemoMemberCommand{"demo member", kMemberPage,
+                                                  &command::with_cluster<declare_member, run_member, OnInterrupt::kStop>};
 
 }  // namespace weir::demo

@@ -213,21 +213,19 @@ With --postgres, it creates the schema weir_demo and a replication slot, and dro
 wal_level = logical, and the user the REPLICATION attribute. The password is read from $PGPASSWORD.
 )";
 
-std::function<int()> declare_run(OptionList& options) {
-  const auto args = std::make_shared<DemoRunArgs>();
-  options.one_of("--story", args->story, {"shop", "sensors"});
-  options.duration("--seconds", args->length_ms);
-  options.number("--rate", args->rate, 50, 100'000);
-  options.number("--port", args->port, 1, 65'533);
-  options.flag("--no-kill", args->no_kill);
-  options.number("--seed", args->seed, 0, INT64_MAX);
-  options.text("--postgres", args->postgres_url);
-  options.flag("--keep", args->keep);
-  return [args] { return run_demo(*args); };
+void declare_run(OptionList& options, DemoRunArgs& args) {
+  options.one_of("--story", args.story, {"shop", "sensors"});
+  options.duration("--seconds", args.length_ms);
+  options.number("--rate", args.rate, 50, 100'000);
+  options.number("--port", args.port, 1, 65'533);
+  options.flag("--no-kill", args.no_kill);
+  options.number("--seed", args.seed, 0, INT64_MAX);
+  options.text("--postgres", args.postgres_url);
+  options.flag("--keep", args.keep);
 }
 
 }  // namespace
 
-extern constinit const Command kDemoRunCommand{"demo run", kPage, &declare_run};
+extern constinit const Command kDemoRunCommand{"demo run", kPage, &command::action<declare_run, run_demo>};
 
 }  // namespace weir::demo

@@ -15,7 +15,6 @@ using command::ClusterArgs;
 using command::Command;
 using command::find_group;
 using command::offsets_at;
-using command::run_client;
 
 namespace {
 
@@ -71,16 +70,14 @@ Task<Result<void>> print_shop(ClientContext& context, ShopArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_shop(OptionList& options) {
-  const auto args = std::make_shared<ShopArgs>();
-  options.bootstrap(args->cluster.bootstrap);
-  declare_group(options, args->group);
-  options.flag("--users", args->users);
-  return [args] { return run_client(*args, args->cluster, &print_shop); };
+void declare_shop(OptionList& options, ShopArgs& args) {
+  options.bootstrap(args.cluster.bootstrap);
+  declare_group(options, args.group);
+  options.flag("--users", args.users);
 }
 
 }  // namespace
 
-extern constinit const Command kDemoShopCommand{"demo shop", kShopPage, &declare_shop};
+extern constinit const Command kDemoShopCommand{"demo shop", kShopPage, &command::with_cluster<declare_shop, print_shop>};
 
 }  // namespace weir::demo

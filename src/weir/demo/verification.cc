@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/columnar/numeric.h"
 #include "weir/columnar/time/time_text.h"
 
@@ -27,10 +28,7 @@ class Comparison {
   Verification& verification_;
 };
 
-std::optional<int64_t> whole(const JsonValue& row, std::string_view name) {
-  const JsonValue* const field = row.field(name);
-  return field == nullptr ? std::nullopt : field->whole;
-}
+std::optional<int64_t> whole(const JsonValue& row, std::string_view name) { return member_or_null(row, name).whole; }
 
 // 129.90 -> 12990.
 std::optional<int64_t> cents(const JsonValue& row, std::string_view name) {
@@ -107,8 +105,7 @@ void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verif
   compare.expect("conversion", "the number of rows", static_cast<int64_t>(expected.hours().size()),
                  static_cast<int64_t>(rows.items.size()));
   for (const JsonValue& row : rows.items) {
-    const JsonValue* const start = row.field("window_start");
-    const std::string text = start == nullptr ? "" : start->text;
+    const std::string& text = member_or_null(row, "window_start").text;
     const auto hour = expected.hours().find(columnar::parse_timestamptz(text).value_or(-1));
     const std::string what = fmt::format("conversion of {}", text);
     if (hour == expected.hours().end()) {

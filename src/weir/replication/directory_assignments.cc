@@ -9,7 +9,6 @@ namespace weir::replication {
 
 using protocol::AssignReplicasToDirsRequest;
 using protocol::AssignReplicasToDirsResponse;
-using runtime::Task;
 
 Uuid DirectoryAssignments::directory_of(const Partition& partition) const {
   return logs_.directories().at(logs_.directory_of(partition.name().topic, partition.name().partition)).id;

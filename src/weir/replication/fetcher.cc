@@ -12,7 +12,6 @@ using protocol::FetchRequest;
 using protocol::FetchResponse;
 using protocol::ListOffsetsRequest;
 using protocol::ListOffsetsResponse;
-using runtime::Task;
 
 namespace {
 

@@ -10,7 +10,6 @@ namespace weir::replication {
 
 using protocol::AlterPartitionRequest;
 using protocol::AlterPartitionResponse;
-using runtime::Task;
 
 void IsrChanges::schedule_proposal(const PartitionId& partition) {
   pending_partitions_.insert(partition);

@@ -7,9 +7,6 @@
 #include "weir/storage/log_copy.h"
 
 namespace weir::replication {
-
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kPaceTick = 100ms;

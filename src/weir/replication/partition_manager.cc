@@ -6,9 +6,6 @@
 #include "weir/replication/retention_holds.h"
 
 namespace weir::replication {
-
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kRetentionPerTurn = 16;   // partitions looked at before others run: some microseconds each

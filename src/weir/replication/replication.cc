@@ -5,8 +5,6 @@
 
 namespace weir::replication {
 
-using runtime::Task;
-
 Replication::Replication(runtime::Environment& environment, PartitionManager& partitions, storage::LogManager& logs,
                          const metadata::StaticConfig& config, BrokerId self, std::shared_ptr<const auth::Identity> identity)
     : environment_(environment),

@@ -210,20 +210,16 @@ void declare_server_and_format(OptionList& options, SqlArgs& args) {
   options.flag("--json", args.json).excludes(format);
 }
 
-std::function<int()> declare_sql(OptionList& options) {
-  const auto args = std::make_shared<SqlArgs>();
-  options.texts("words", args->words);
-  const auto texts = options.texts("-c,--command", args->texts);
-  options.texts("-f,--file", args->files).excludes(texts);
-  declare_server_and_format(options, *args);
-  return [args] { return run_sql(*args); };
+void declare_sql(OptionList& options, SqlArgs& args) {
+  options.texts("words", args.words);
+  const auto texts = options.texts("-c,--command", args.texts);
+  options.texts("-f,--file", args.files).excludes(texts);
+  declare_server_and_format(options, args);
 }
 
-std::function<int()> declare_sql_jobs(OptionList& options) {
-  const auto args = std::make_shared<SqlArgs>();
-  args->texts = {"SHOW JOBS"};
-  declare_server_and_format(options, *args);
-  return [args] { return run_sql(*args); };
+void declare_sql_jobs(OptionList& options, SqlArgs& args) {
+  args.texts = {"SHOW JOBS"};
+  declare_server_and_format(options, args);
 }
 
 std::string move_job_statement(std::string_view job, std::string_view node) {
@@ -234,22 +230,26 @@ std::string move_job_statement(std::string_view job, std::string_view node) {
                      equals_ignore_case(node, "default") ? "DEFAULT" : postgres::quote_literal(node));
 }
 
-std::function<int()> declare_sql_move(OptionList& options) {
-  const auto args = std::make_shared<SqlArgs>();
-  const auto move = std::make_shared<std::pair<std::string, std::string>>();
-  options.text("job", move->first).required();
-  options.text("node", move->second).required();
-  declare_server_and_format(options, *args);
-  return [args, move] {
-    args->texts = {move_job_statement(move->first, move->second)};
-    return run_sql(*args);
-  };
+struct SqlMoveArgs : SqlArgs {
+  std::string job;
+  std::string node;
+};
+
+void declare_sql_move(OptionList& options, SqlMoveArgs& args) {
+  options.text("job", args.job).required();
+  options.text("node", args.node).required();
+  declare_server_and_format(options, args);
+}
+
+int run_sql_move(SqlMoveArgs& args) {
+  args.texts = {move_job_statement(args.job, args.node)};
+  return run_sql(args);
 }
 
 }  // namespace
 
-extern constinit const Command kSqlCommand{"sql", kSqlPage, &declare_sql};
-extern constinit const Command kSqlJobsCommand{"sql jobs", kSqlJobsPage, &declare_sql_jobs};
-extern constinit const Command kSqlMoveCommand{"sql move", kSqlMovePage, &declare_sql_move};
+extern constinit const Command kSqlCommand{"sql", kSqlPage, &command::action<declare_sql, run_sql>};
+extern constinit const Command kSqlJobsCommand{"sql jobs", kSqlJobsPage, &command::action<declare_sql_jobs, run_sql>};
+extern constinit const Command kSqlMoveCommand{"sql move", kSqlMovePage, &command::action<declare_sql_move, run_sql_move>};
 
 }  // namespace weir::shell

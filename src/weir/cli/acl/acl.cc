@@ -1,10 +1,7 @@
 // weir acl: the parent of the ACL commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kAclPage = R"(weir acl: manage the ACLs of a Weir or Kafka cluster

@@ -5,10 +5,8 @@
 #include "weir/auth/roles.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/cli/cluster_command.h"
-#include "weir/command/report.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kAclAllowPage = R"(weir acl allow: grant a permission to a user
@@ -57,30 +55,28 @@ Task<Result<void>> add_access_rules(ClientContext& context, AclAddArgs args) {
   WEIR_CO_CHECK(co_await client::create_acls(context.cluster, rules, context.patience()));
   for (const client::AclBinding& rule : rules) fmt::print("{}\n", args.cluster.json ? json_of(rule) : text_of(rule));
   if (const std::string why = why_unmatchable(rules.front()); !why.empty())
-    command::report_warning(fmt::format("the ACL was added, but can never match: {}", why));
+    report_warning(fmt::format("the ACL was added, but can never match: {}", why));
   const auth::Principal grantee = auth::Principal::parse(rules.front().principal);
   if (grantee.type != auth::kRole) co_return Result<void>();
   const Result<security::Memberships> memberships = co_await read_memberships(context.cluster, context.patience());
   const bool defines_role = rules.front().resource.starts_with(auth::kRoleGroupPrefix);
   if (memberships && !defines_role && roles_held_by(*memberships, rules.front().principal).empty())
-    command::report_warning(
-        fmt::format("the ACL was added, but role \"{}\" does not exist; use CREATE ROLE in SQL", grantee.name));
+    report_warning(fmt::format("the ACL was added, but role \"{}\" does not exist; use CREATE ROLE in SQL", grantee.name));
   co_return Result<void>();
 }
 
-std::function<int()> declare_add(OptionList& options, security::Permission permission) {
-  const auto args = std::make_shared<AclAddArgs>();
-  args->permission = permission;
-  args->rule.declare(options);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &add_access_rules); };
+template <security::Permission kPermission>
+void declare_add(OptionList& options, AclAddArgs& args) {
+  args.permission = kPermission;
+  args.rule.declare(options);
+  options.cluster(args.cluster);
 }
-std::function<int()> declare_acl_allow(OptionList& options) { return declare_add(options, security::Permission::kAllow); }
-std::function<int()> declare_acl_deny(OptionList& options) { return declare_add(options, security::Permission::kDeny); }
 
 }  // namespace
 
-extern constinit const Command kAclAllowCommand{"acl allow", kAclAllowPage, &declare_acl_allow};
-extern constinit const Command kAclDenyCommand{"acl deny", kAclDenyPage, &declare_acl_deny};
+extern constinit const Command kAclAllowCommand{"acl allow", kAclAllowPage,
+                                                &with_cluster<declare_add<security::Permission::kAllow>, add_access_rules>};
+extern constinit const Command kAclDenyCommand{"acl deny", kAclDenyPage,
+                                               &with_cluster<declare_add<security::Permission::kDeny>, add_access_rules>};
 
 }  // namespace weir::cli

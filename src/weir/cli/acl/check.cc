@@ -9,7 +9,6 @@
 #include "weir/cli/acl/rule.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
 #include "weir/metadata/acl_host.h"
 #include "weir/security/acl_index.h"
 
@@ -172,15 +171,14 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_acl_check(OptionList& options) {
-  const auto args = std::make_shared<AclCheckArgs>();
-  args->rule.declare(options);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &explain_access); };
+void declare_acl_check(OptionList& options, AclCheckArgs& args) {
+  args.rule.declare(options);
+  options.cluster(args.cluster);
 }
 
 }  // namespace
 
-extern constinit const Command kAclCheckCommand{"acl check", kAclCheckPage, &declare_acl_check, "why"};
+extern constinit const Command kAclCheckCommand{"acl check", kAclCheckPage, &with_cluster<declare_acl_check, explain_access>,
+                                                "why"};
 
 }  // namespace weir::cli

@@ -6,11 +6,8 @@
 #include "weir/cli/acl/rule.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/command/missing_permission.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kAclListPage = R"(weir acl list: list ACLs
@@ -51,21 +48,19 @@ Task<Result<void>> list_access_rules(ClientContext& context, AclListArgs args) {
   if (args.user.empty() || auth::Principal::parse(principal).type == auth::kRole) co_return Result<void>();
   WEIR_CO_TRY(const security::Memberships memberships, co_await read_memberships(context.cluster, context.patience()));
   for (const std::string& role : roles_held_by(memberships, principal)) {
-    const std::string name = command::printable(role);
+    const std::string name = printable(role);
     fmt::print("the ACLs of role {} also apply: weir acl list {}\n", name, command::shell_quoted("Role:" + name));
   }
   co_return Result<void>();
 }
 
-std::function<int()> declare_acl_list(OptionList& options) {
-  const auto args = std::make_shared<AclListArgs>();
-  options.text("user", args->user);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &list_access_rules); };
+void declare_acl_list(OptionList& options, AclListArgs& args) {
+  options.text("user", args.user);
+  options.cluster(args.cluster);
 }
 
 }  // namespace
 
-extern constinit const Command kAclListCommand{"acl list", kAclListPage, &declare_acl_list};
+extern constinit const Command kAclListCommand{"acl list", kAclListPage, &with_cluster<declare_acl_list, list_access_rules>};
 
 }  // namespace weir::cli

@@ -5,7 +5,6 @@
 #include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kAclRemovePage = R"(weir acl remove: remove ACLs
@@ -62,20 +61,19 @@ Task<Result<void>> remove_access_rules(ClientContext& context, AclRemoveArgs arg
   co_return Result<void>();
 }
 
-std::function<int()> declare_acl_remove(OptionList& options) {
-  const auto args = std::make_shared<AclRemoveArgs>();
-  options.text("user", args->rule.user).required();
-  options.text("operation", args->rule.operations);
-  options.text("type", args->rule.type);
-  options.text("name", args->rule.name);
-  options.text("--host", args->rule.host);
-  options.flag("--all", args->all);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &remove_access_rules); };
+void declare_acl_remove(OptionList& options, AclRemoveArgs& args) {
+  options.text("user", args.rule.user).required();
+  options.text("operation", args.rule.operations);
+  options.text("type", args.rule.type);
+  options.text("name", args.rule.name);
+  options.text("--host", args.rule.host);
+  options.flag("--all", args.all);
+  options.cluster(args.cluster);
 }
 
 }  // namespace
 
-extern constinit const Command kAclRemoveCommand{"acl remove", kAclRemovePage, &declare_acl_remove};
+extern constinit const Command kAclRemoveCommand{"acl remove", kAclRemovePage,
+                                                 &with_cluster<declare_acl_remove, remove_access_rules>};
 
 }  // namespace weir::cli

@@ -4,18 +4,10 @@
 #include "weir/cli/audit/records.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
 #include "weir/command/terminal_output.h"
-#include "weir/command/text_width.h"
-#include "weir/command/when.h"
 #include "weir/security/audit_chain.h"
 
 namespace weir::cli {
-
-using command::OnInterrupt;
-using command::printable;
-using command::When;
-
 namespace {
 
 constexpr std::string_view kAuditPage = R"(weir audit: show the audit log
@@ -88,13 +80,11 @@ Task<Result<void>> show_audit(ClientContext& context, AuditArgs args) {
   });
 }
 
-std::function<int()> declare_audit(OptionList& options) {
-  const auto args = std::make_shared<AuditArgs>();
-  options.text("--since", args->since);
-  options.text("--user", args->user);
-  options.flag("--follow,-f", args->follow);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &show_audit, OnInterrupt::kStop); };
+void declare_audit(OptionList& options, AuditArgs& args) {
+  options.text("--since", args.since);
+  options.text("--user", args.user);
+  options.flag("--follow,-f", args.follow);
+  options.cluster(args.cluster);
 }
 
 constexpr std::string_view kAuditVerifyPage =
@@ -145,15 +135,12 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_audit_verify(OptionList& options) {
-  const auto args = std::make_shared<AuditVerifyArgs>();
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &verify_audit, OnInterrupt::kStop); };
-}
+void declare_audit_verify(OptionList& options, AuditVerifyArgs& args) { options.cluster(args.cluster); }
 
 }  // namespace
 
-extern constinit const Command kAuditCommand{"audit", kAuditPage, &declare_audit};
-extern constinit const Command kAuditVerifyCommand{"audit verify", kAuditVerifyPage, &declare_audit_verify};
+extern constinit const Command kAuditCommand{"audit", kAuditPage, &with_cluster<declare_audit, show_audit, OnInterrupt::kStop>};
+extern constinit const Command kAuditVerifyCommand{"audit verify", kAuditVerifyPage,
+                                                   &with_cluster<declare_audit_verify, verify_audit, OnInterrupt::kStop>};
 
 }  // namespace weir::cli

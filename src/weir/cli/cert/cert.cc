@@ -1,10 +1,7 @@
 // weir cert: the parent of the certificate commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kCertPage = R"(weir cert: manage TLS certificates

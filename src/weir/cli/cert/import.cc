@@ -4,12 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/cert/local_node.h"
 #include "weir/command/client_file.h"
-#include "weir/command/command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/report.h"
-#include "weir/command/when.h"
 #include "weir/runtime/private_file.h"
 #include "weir/runtime/real/process.h"
 #include "weir/tls/certificate_authority.h"
@@ -17,11 +15,6 @@
 #include "weir/tls/imported.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kCertImportPage =
@@ -60,7 +53,7 @@ void chown_to_node(const std::string& file, const std::string& state_dir) {
   struct stat dir{};
   if (::geteuid() != 0 || ::stat(state_dir.c_str(), &dir) != 0) return;
   if (::chown(file.c_str(), dir.st_uid, dir.st_gid) != 0)
-    command::report_warning(fmt::format("cannot change the owner of {}; it remains owned by root", file));
+    report_warning(fmt::format("cannot change the owner of {}; it remains owned by root", file));
 }
 
 // Replaces the server.properties names in a TLS error with this command's flags.
@@ -126,7 +119,7 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
   WEIR_CO_TRY(const std::vector<Bytes> chain, tls::certificates_in(as_bytes(pem), "", imported, ""));
   WEIR_CO_TRY(const tls::CertificateInfo facts, tls::certificate_info(chain.front()));
   fmt::print("the node will serve the certificate within 10 seconds; it expires on {}\n",
-             command::iso_text(facts.not_after).substr(0, 10));
+             iso_text(facts.not_after).substr(0, 10));
   command::report_hint(
       fmt::format("clients that trust only this node's CA must also trust the new certificate's CA\n"
                   "{} contains both",
@@ -136,26 +129,27 @@ Task<Result<void>> import_certificate(runtime::Environment env, const CertImport
 
 Task<int> run_import(runtime::Environment& env, const CertImportArgs* args) {
   const Result<void> done = co_await import_certificate(env, args);
-  if (done) co_return command::kDone;
+  if (done) co_return kDone;
   command::report(done.error().message().empty() ? done.error().describe() : done.error().message());
-  co_return done.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
+  co_return done.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
 }
 
-std::function<int()> declare_cert_import(OptionList& options) {
-  const auto args = std::make_shared<CertImportArgs>();
-  const auto file = options.text("file", args->file);
-  options.text("--key", args->key_file).needs(file);
-  options.text("--password-file", args->password_file).needs(file);
-  options.flag("--revert,--own", args->is_own).excludes(file);
-  options.text("--data-dir", args->data_dir);
-  return [args] {
-    runtime::RealProcess process({.log_level = LogLevel::kError});
-    return process.run(&run_import, static_cast<const CertImportArgs*>(args.get()));
-  };
+void declare_cert_import(OptionList& options, CertImportArgs& args) {
+  const auto file = options.text("file", args.file);
+  options.text("--key", args.key_file).needs(file);
+  options.text("--password-file", args.password_file).needs(file);
+  options.flag("--revert,--own", args.is_own).excludes(file);
+  options.text("--data-dir", args.data_dir);
+}
+
+int start_cert_import(const CertImportArgs& args) {
+  runtime::RealProcess process({.log_level = LogLevel::kError});
+  return process.run(&run_import, &args);
 }
 
 }  // namespace
 
-extern constinit const Command kCertImportCommand{"cert import", kCertImportPage, &declare_cert_import};
+extern constinit const Command kCertImportCommand{"cert import", kCertImportPage,
+                                                  &command::action<declare_cert_import, start_cert_import>};
 
 }  // namespace weir::cli

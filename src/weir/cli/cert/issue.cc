@@ -3,22 +3,14 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/cert/local_node.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
-#include "weir/command/text_width.h"
 #include "weir/runtime/real/process.h"
 #include "weir/tls/certificate_authority.h"
 #include "weir/tls/certificate_info.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kCertIssuePage = R"(weir cert issue: generate a key and a certificate signed by this node's CA
@@ -61,15 +53,15 @@ bool is_host(std::string_view text) {
 }
 
 Result<void> check_names(const CertIssueArgs& args) {
-  if (args.name.empty() || args.name.size() > kNameBytesMax || command::printable(args.name) != args.name) {
+  if (args.name.empty() || args.name.size() > kNameBytesMax || printable(args.name) != args.name) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("invalid certificate name \"{}\": expected 1 to {} bytes without control characters",
-                            command::printable(args.name), kNameBytesMax));
+                            printable(args.name), kNameBytesMax));
   }
   const auto wrong = std::ranges::find_if_not(args.hosts, &is_host);
   if (wrong == args.hosts.end()) return {};
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("invalid value \"{}\" for --host: expected a host name or IP address", command::printable(*wrong)));
+              fmt::format("invalid value \"{}\" for --host: expected a host name or IP address", printable(*wrong)));
 }
 
 Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueArgs* args) {
@@ -98,26 +90,27 @@ Task<Result<void>> issue_certificate(runtime::Environment env, const CertIssueAr
 
 Task<int> run_issue(runtime::Environment& env, const CertIssueArgs* args) {
   const Result<void> done = co_await issue_certificate(env, args);
-  if (done) co_return command::kDone;
+  if (done) co_return kDone;
   command::report(done.error());
-  co_return done.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
+  co_return done.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
 }
 
-std::function<int()> declare_cert_issue(OptionList& options) {
-  const auto args = std::make_shared<CertIssueArgs>();
-  options.single_argument("name", args->name);
-  options.texts("--host", args->hosts);
-  options.number("--days", args->days, 1, tls::CertificateAuthority::kDays);
-  options.text("--data-dir", args->data_dir);
-  options.flag("--json", args->is_json);
-  return [args] {
-    runtime::RealProcess process({.log_level = LogLevel::kError});
-    return process.run(&run_issue, static_cast<const CertIssueArgs*>(args.get()));
-  };
+void declare_cert_issue(OptionList& options, CertIssueArgs& args) {
+  options.single_argument("name", args.name);
+  options.texts("--host", args.hosts);
+  options.number("--days", args.days, 1, tls::CertificateAuthority::kDays);
+  options.text("--data-dir", args.data_dir);
+  options.flag("--json", args.is_json);
+}
+
+int start_cert_issue(const CertIssueArgs& args) {
+  runtime::RealProcess process({.log_level = LogLevel::kError});
+  return process.run(&run_issue, &args);
 }
 
 }  // namespace
 
-extern constinit const Command kCertIssueCommand{"cert issue", kCertIssuePage, &declare_cert_issue};
+extern constinit const Command kCertIssueCommand{"cert issue", kCertIssuePage,
+                                                 &command::action<declare_cert_issue, start_cert_issue>};
 
 }  // namespace weir::cli

@@ -4,29 +4,19 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/cert/local_node.h"
 #include "weir/client/bootstrap.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/client_file.h"
 #include "weir/command/client_properties.h"
-#include "weir/command/command.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/command/saved_login.h"
-#include "weir/command/text_width.h"
-#include "weir/command/when.h"
 #include "weir/command/whole_file.h"
 #include "weir/runtime/real/process.h"
 #include "weir/tls/certificate_info.h"
 #include "weir/tls/chain.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-using command::printable;
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kCertShowPage =
@@ -62,7 +52,7 @@ struct CertShowArgs {
 };
 
 std::string expiry_text(const tls::CertificateInfo& facts, TimestampMs now) {
-  const std::string day = command::iso_text(facts.not_after).substr(0, 10);
+  const std::string day = iso_text(facts.not_after).substr(0, 10);
   const int64_t days = (facts.not_after - now) / kDayMs;
   if (now >= facts.not_after) return fmt::format("{} (expired)", day);
   return fmt::format("{} ({} day{} left)", day, days, days == 1 ? "" : "s");
@@ -81,8 +71,8 @@ void print_certificate(const tls::CertificateInfo& facts, TimestampMs now) {
   if (!facts.names.empty()) fmt::print("  hosts       {}\n", printable(fmt::format("{}", fmt::join(facts.names, ", "))));
   fmt::print("  use         {}\n  signed by   {}\n  from        {}\n  until       {}\n  SHA-256     {}\n",
              facts.is_ca ? "CA" : fmt::to_string(fmt::join(uses_of(facts), ", ")),
-             facts.issuer == facts.subject ? "itself" : printable(facts.issuer),
-             command::iso_text(facts.not_before).substr(0, 10), expiry_text(facts, now), facts.fingerprint);
+             facts.issuer == facts.subject ? "itself" : printable(facts.issuer), iso_text(facts.not_before).substr(0, 10),
+             expiry_text(facts, now), facts.fingerprint);
 }
 
 void print_json(const tls::CertificateInfo& facts) {
@@ -130,7 +120,7 @@ Task<int> show_certificates(runtime::Environment& env, const CertShowArgs* args)
   const Result<tls::Chain> chain = co_await find_chain(env, args);
   if (!chain) {
     command::report(chain.error().message());
-    co_return chain.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
+    co_return chain.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
   }
   const TimestampMs now = env.clock.wall_ms();
   bool has_expired = false;
@@ -143,23 +133,23 @@ Task<int> show_certificates(runtime::Environment& env, const CertShowArgs* args)
     else
       print_certificate(*facts, now);
   }
-  co_return has_expired ? command::kFailed : command::kDone;
+  co_return has_expired ? kFailed : kDone;
 }
 
-std::function<int()> declare_cert_show(OptionList& options) {
-  const auto args = std::make_shared<CertShowArgs>();
-  options.text("name", args->name);
-  options.text("--password-file", args->password_file);
-  options.text("--data-dir", args->data_dir);
-  options.flag("--json", args->is_json);
-  return [args] {
-    runtime::RealProcess process({.log_level = LogLevel::kError});
-    return process.run(&show_certificates, static_cast<const CertShowArgs*>(args.get()));
-  };
+void declare_cert_show(OptionList& options, CertShowArgs& args) {
+  options.text("name", args.name);
+  options.text("--password-file", args.password_file);
+  options.text("--data-dir", args.data_dir);
+  options.flag("--json", args.is_json);
+}
+
+int start_cert_show(const CertShowArgs& args) {
+  runtime::RealProcess process({.log_level = LogLevel::kError});
+  return process.run(&show_certificates, &args);
 }
 
 }  // namespace
 
-extern constinit const Command kCertShowCommand{"cert show", kCertShowPage, &declare_cert_show};
+extern constinit const Command kCertShowCommand{"cert show", kCertShowPage, &command::action<declare_cert_show, start_cert_show>};
 
 }  // namespace weir::cli

@@ -4,21 +4,16 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/cert/local_node.h"
 #include "weir/cli/cert/trust_stores.h"
 #include "weir/command/client_properties.h"
-#include "weir/command/command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/command/whole_file.h"
 #include "weir/tls/certificate_info.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-
 namespace {
 
 constexpr std::string_view kCertTrustPage = R"(weir cert trust: add the node's CA to the system and browser trust stores
@@ -95,7 +90,7 @@ class TrustUpdater {
   int run() {
     if (!args_.store.empty()) {
       change_system({args_.store, ""});
-      return is_changed_ ? command::kDone : command::kFailed;
+      return is_changed_ ? kDone : kFailed;
     }
     if (const SystemStore* const store = system_store())
       change_system(*store);
@@ -109,7 +104,7 @@ class TrustUpdater {
                     }));
     }
     if (browsers.empty()) fmt::print("no Chromium or Firefox certificate store was found for this user\n");
-    return is_changed_ ? command::kDone : command::kFailed;
+    return is_changed_ ? kDone : kFailed;
   }
 
  private:
@@ -156,27 +151,25 @@ int trust(const CertTrustArgs& args) {
   const Result<std::string> source = find_source(args);
   if (!source) {
     command::report(source.error().message());
-    return command::kFailed;
+    return kFailed;
   }
   auto authorities = read_cas(*source);
   if (!authorities) {
     command::report(authorities.error().message());
-    return command::kFailed;
+    return kFailed;
   }
   return TrustUpdater(args, *source, std::move(*authorities)).run();
 }
 
-std::function<int()> declare_cert_trust(OptionList& options) {
-  const auto args = std::make_shared<CertTrustArgs>();
-  options.text("file", args->file);
-  options.flag("--remove", args->removes);
-  options.text("--store", args->store);
-  options.text("--data-dir", args->data_dir);
-  return [args] { return trust(*args); };
+void declare_cert_trust(OptionList& options, CertTrustArgs& args) {
+  options.text("file", args.file);
+  options.flag("--remove", args.removes);
+  options.text("--store", args.store);
+  options.text("--data-dir", args.data_dir);
 }
 
 }  // namespace
 
-extern constinit const Command kCertTrustCommand{"cert trust", kCertTrustPage, &declare_cert_trust};
+extern constinit const Command kCertTrustCommand{"cert trust", kCertTrustPage, &command::action<declare_cert_trust, trust>};
 
 }  // namespace weir::cli

@@ -5,13 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/command/output.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using runtime::Task;
 
 Task<Result<AutoBalanceState>> fetch_auto_balance(command::ClientContext& context) {
   const client::Resource cluster{client::ResourceType::kBroker, ""};
@@ -27,12 +23,12 @@ Task<Result<AutoBalanceState>> fetch_auto_balance(command::ClientContext& contex
 void print_auto_balance(const AutoBalanceState& state) {
   constexpr size_t kShownMax = 20;
   if (!state.status) return;
-  fmt::print("\nautomatic balancing: {}\n", command::printable(*state.status));
+  fmt::print("\nautomatic balancing: {}\n", printable(*state.status));
   if (state.moves.empty()) return;
   command::Table table({"TOPIC", ">PARTITION", "FROM", "TO", "REASON"});
   for (size_t i = 0; i < std::min(state.moves.size(), kShownMax); ++i) {
     const auto& [target, source, reason] = state.moves[i];
-    table.add({command::printable(target.topic), fmt::to_string(target.partition), fmt::to_string(fmt::join(source, ",")),
+    table.add({printable(target.topic), fmt::to_string(target.partition), fmt::to_string(fmt::join(source, ",")),
                fmt::to_string(fmt::join(target.replicas, ",")), std::string(balance::reason_name(reason))});
   }
   table.print();

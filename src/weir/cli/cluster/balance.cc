@@ -5,18 +5,14 @@
 #include <fmt/format.h>
 
 #include "weir/balance/throttle.h"
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/confirm.h"
-#include "weir/command/output.h"
 
 namespace weir::cli {
-
-using command::counted;
-
 namespace {
 
 constexpr std::string_view kClusterBalancePage = R"(weir cluster balance: distribute replicas and leaders evenly across brokers
@@ -186,18 +182,21 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
   co_return Result<void>();
 }
 
-std::function<int()> declare_cluster_balance(OptionList& options) {
-  const auto args = std::make_shared<ClusterBalanceArgs>();
-  options.cluster(args->cluster);
-  options.number("--replicas,--copies", args->replica_count, 1, INT16_MAX);
-  declare_throttle(options, args->throttle);
-  options.flag("--yes", args->yes);
-  options.flag("--dry-run", args->dry_run);
-  return [args] { return run_client(*args, args->cluster, &balance_cluster, on_interrupt_with_throttle(args->throttle)); };
+void declare_cluster_balance(OptionList& options, ClusterBalanceArgs& args) {
+  options.cluster(args.cluster);
+  options.number("--replicas,--copies", args.replica_count, 1, INT16_MAX);
+  declare_throttle(options, args.throttle);
+  options.flag("--yes", args.yes);
+  options.flag("--dry-run", args.dry_run);
+}
+
+int start_cluster_balance(const ClusterBalanceArgs& args) {
+  return run_client(args, args.cluster, &balance_cluster, on_interrupt_with_throttle(args.throttle));
 }
 
 }  // namespace
 
-extern constinit const Command kClusterBalanceCommand{"cluster balance", kClusterBalancePage, &declare_cluster_balance};
+extern constinit const Command kClusterBalanceCommand{"cluster balance", kClusterBalancePage,
+                                                      &command::action<declare_cluster_balance, start_cluster_balance>};
 
 }  // namespace weir::cli

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster/auto_balance.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
@@ -12,17 +13,8 @@
 #include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
-#include "weir/command/table.h"
 
 namespace weir::cli {
-
-using command::bytes_text;
-using command::counted;
-using command::Table;
-
 namespace {
 
 constexpr std::string_view kClusterPage =
@@ -262,7 +254,7 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
   if (balancing)
     report.balancing = std::move(*balancing);
   else
-    command::report_warning("cannot read the state of automatic balancing: " + balancing.error().describe());
+    report_warning("cannot read the state of automatic balancing: " + balancing.error().describe());
   report.cluster_id = context.cluster.cluster_id();
   // Metadata responses name an arbitrary broker as the controller, because admin requests go to brokers.
   const BrokerId leader = report.state.quorum.leader;
@@ -302,14 +294,10 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_cluster(OptionList& options) {
-  const auto args = std::make_shared<ClusterArgs>();
-  options.cluster(*args);
-  return [args] { return run_client(*args, *args, &describe_cluster); };
-}
+void declare_cluster(OptionList& options, ClusterArgs& args) { options.cluster(args); }
 
 }  // namespace
 
-extern constinit const Command kClusterCommand{"cluster", kClusterPage, &declare_cluster};
+extern constinit const Command kClusterCommand{"cluster", kClusterPage, &with_cluster<declare_cluster, describe_cluster>};
 
 }  // namespace weir::cli

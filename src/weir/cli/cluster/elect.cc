@@ -8,20 +8,17 @@
 #include <fmt/ranges.h>
 
 #include "weir/admin/elections.h"
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/confirm.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
 
 namespace weir::cli {
 
 using admin::LeaderlessPartition;
 using admin::ReplicaLog;
 using admin::ReplicaState;
-using command::counted;
 
 namespace {
 
@@ -226,17 +223,16 @@ Task<Result<void>> elect_in_cluster(ClientContext& context, ClusterElectArgs arg
                   counted(left.size(), "partition"), abbreviated_list(left)));
 }
 
-std::function<int()> declare_cluster_elect(OptionList& options) {
-  const auto args = std::make_shared<ClusterElectArgs>();
-  options.cluster(args->cluster);
-  options.texts("--topic", args->topics);
-  options.flag("--yes", args->yes);
-  options.flag("--dry-run", args->dry_run);
-  return [args] { return run_client(*args, args->cluster, &elect_in_cluster, command::OnInterrupt::kStop); };
+void declare_cluster_elect(OptionList& options, ClusterElectArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("--topic", args.topics);
+  options.flag("--yes", args.yes);
+  options.flag("--dry-run", args.dry_run);
 }
 
 }  // namespace
 
-extern constinit const Command kClusterElectCommand{"cluster elect", kClusterElectPage, &declare_cluster_elect};
+extern constinit const Command kClusterElectCommand{"cluster elect", kClusterElectPage,
+                                                    &with_cluster<declare_cluster_elect, elect_in_cluster, OnInterrupt::kStop>};
 
 }  // namespace weir::cli

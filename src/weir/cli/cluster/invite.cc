@@ -4,25 +4,17 @@
 #include <fmt/format.h>
 
 #include "weir/auth/invitation.h"
+#include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/client_properties.h"
-#include "weir/command/command.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/exit_code.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/runtime/real/process.h"
 #include "weir/tls/certificate_authority.h"
 
 namespace weir::cli {
 
-using command::Command;
-using command::duration_text;
-using command::OptionList;
-using command::report;
 using command::report_hint;
-using runtime::Task;
 
 namespace {
 
@@ -76,7 +68,7 @@ Task<int> print_invitation(runtime::Environment& env, const ClusterInviteArgs* a
   const Result<auth::Secret> secret = co_await make_invitation(env, std::move(state_dir), args->lasts_ms, &until);
   if (!secret) {
     report(secret.error());
-    co_return command::kFailed;
+    co_return kFailed;
   }
   if (args->is_json) {
     command::print_json_line(codec::JsonWriter()
@@ -85,14 +77,14 @@ Task<int> print_invitation(runtime::Environment& env, const ClusterInviteArgs* a
                                  .field("until_ms", until)
                                  .field("join", address)
                                  .end_object());
-    co_return command::kDone;
+    co_return kDone;
   }
   fmt::print("{}\n", secret->reveal());
   report_hint(
       fmt::format("the secret is valid for {}; save it to FILE on each new machine and run:\n"
                   "weir serve --host NAME --join {} --secret-file FILE",
                   duration_text(std::chrono::milliseconds(args->lasts_ms)), address));
-  co_return command::kDone;
+  co_return kDone;
 }
 
 int invite_nodes(const ClusterInviteArgs& args) {
@@ -102,22 +94,21 @@ int invite_nodes(const ClusterInviteArgs& args) {
         "no running local node with authentication enabled was found\n"
         "run this command on a node that was started with --host, as the user that runs it; use --data-dir DIR if its data is "
         "not in the default directory");
-    return command::kUsage;
+    return kUsage;
   }
   runtime::RealProcess process({.log_level = LogLevel::kError});
   return process.run(&print_invitation, &args, std::move(*state_dir));
 }
 
-std::function<int()> declare_cluster_invite(OptionList& options) {
-  const auto args = std::make_shared<ClusterInviteArgs>();
-  options.duration("--for", args->lasts_ms, kLongestMs);
-  options.text("--data-dir", args->data_dir);
-  options.flag("--json", args->is_json);
-  return [args] { return invite_nodes(*args); };
+void declare_cluster_invite(OptionList& options, ClusterInviteArgs& args) {
+  options.duration("--for", args.lasts_ms, kLongestMs);
+  options.text("--data-dir", args.data_dir);
+  options.flag("--json", args.is_json);
 }
 
 }  // namespace
 
-extern constinit const Command kClusterInviteCommand{"cluster invite", kClusterInvitePage, &declare_cluster_invite};
+extern constinit const Command kClusterInviteCommand{"cluster invite", kClusterInvitePage,
+                                                     &command::action<declare_cluster_invite, invite_nodes>};
 
 }  // namespace weir::cli

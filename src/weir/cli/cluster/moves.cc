@@ -8,18 +8,16 @@
 #include <fmt/format.h>
 
 #include "weir/balance/throttle.h"
+#include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/client/reaction.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/command/units.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::cli {
 
 using command::ClientContext;
-using runtime::Task;
 
 namespace {
 
@@ -76,7 +74,7 @@ Task<Result<void>> apply_settings(ClientContext& context, std::vector<ThrottleSe
       const bool is_unreachable = client::is_transport_failure(cause.code()) || cause.code() == ErrorCode::kUnreachable ||
                                   cause.code() == ErrorCode::kBrokerNotAvailable;
       if (!is_set && setting.is_broker() && is_unreachable) {
-        command::report_warning(fmt::format("{} is not reachable, so its replication throttle is unchanged", setting.text()));
+        report_warning(fmt::format("{} is not reachable, so its replication throttle is unchanged", setting.text()));
         continue;
       }
       if (is_last || client::reaction_to(cause.code()) == client::Reaction::kFail) co_return fail(throttle_error(setting, cause));
@@ -147,7 +145,7 @@ Task<Result<void>> reassign_and_wait(ClientContext& context, std::vector<client:
 
 }  // namespace
 
-void declare_throttle(command::OptionList& options, uint64_t& rate) {
+void declare_throttle(OptionList& options, uint64_t& rate) {
   options.parsed("--throttle", [&rate](const std::string& text) -> Result<void> {
     WEIR_TRY(rate, command::parse_byte_count(text));
     if (rate >= kThrottleRateMin) return {};
@@ -173,9 +171,9 @@ Task<Result<Moves>> fetch_unfinished_moves(ClientContext& context, uint64_t rate
 }
 
 void show_throttle_plan(const Moves& moves) {
-  if (moves.takes_over_running()) fmt::print("wait for {} in progress\n", command::counted(moves.running.size(), "reassignment"));
+  if (moves.takes_over_running()) fmt::print("wait for {} in progress\n", counted(moves.running.size(), "reassignment"));
   if (moves.rate > 0 && !balance::throttle_scope(moves.current, moves.running, moves.planned).topics.empty())
-    fmt::print("throttle replication to {}/s per broker\n", command::bytes_text(static_cast<double>(moves.rate)));
+    fmt::print("throttle replication to {}/s per broker\n", bytes_text(static_cast<double>(moves.rate)));
   else if (moves.has_earlier_throttle)
     fmt::print("remove the replication throttle of an earlier run\n");
 }
@@ -218,8 +216,7 @@ Task<Result<void>> run_moves(ClientContext& context, Moves moves) {
     if (moved) co_return fail(error);
     command::report(error);
   } else if (!moved && has_started) {
-    command::report_warning(
-        "the throttle was removed and the started reassignments continue; run the command again to limit them");
+    report_warning("the throttle was removed and the started reassignments continue; run the command again to limit them");
   }
   co_return moved;
 }

@@ -1,6 +1,5 @@
 // weir cluster recover.
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -8,25 +7,20 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/amounts.h"
 #include "weir/base/internal_topics.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/load_config.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
-#include "weir/command/exit_code.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/node/recover.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::cli {
 
-using command::Command;
-using command::counted;
 using node::RecoveryPlan;
-using runtime::Task;
 
 namespace {
 
@@ -98,7 +92,7 @@ void print_recovery_plan(const RecoveryPlan& plan, TimestampMs now) {
   const auto age = std::chrono::milliseconds(std::max<int64_t>(0, now - plan.metadata_timestamp));
   fmt::print(
       "\nwhat may be lost\n  metadata changes (topics, configurations, users, ACLs) after the last one on this node, {} ago\n",
-      command::duration_text(age));
+      duration_text(age));
   if (plan.metadata.in_sync > 0) {
     fmt::print("  {} with an in-sync replica: records written with acks=0 or 1, or after this node lost contact\n",
                counted(plan.metadata.in_sync, "partition"));
@@ -136,10 +130,9 @@ void print_recovery_steps(const RecoveryPlan& plan) {
 // An explicit replication factor is not reduced to the number of brokers.
 void warn_of_replication_factors(const RecoveryPlan& plan, const metadata::StaticConfig& config) {
   for (const auto& [name, value] : config) {
-    size_t factor = 0;
-    std::from_chars(value.data(), value.data() + value.size(), factor);
+    const auto factor = parse_prefix<size_t>(value);
     if (!name.ends_with(".replication.factor") || factor <= plan.metadata.image.brokers.size()) continue;
-    command::report_warning(
+    report_warning(
         fmt::format("{} is {}, so topics that use it cannot be created yet; join more nodes or lower it", name, factor));
   }
 }
@@ -173,29 +166,29 @@ Task<Result<void>> recover_cluster(runtime::Environment& env, const ClusterRecov
 
 Task<int> run_cluster_recover(runtime::Environment& env, const ClusterRecoverArgs* args, const node::NodeOptions* options) {
   const Result<void> done = co_await recover_cluster(env, args, options);
-  if (done) co_return command::kDone;
+  if (done) co_return kDone;
   command::report(done.error());
-  co_return done.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
+  co_return done.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
 }
 
-std::function<int()> declare_cluster_recover(OptionList& options) {
-  const auto args = std::make_shared<ClusterRecoverArgs>();
-  declare_config(options, args->config);
-  options.parsed("--lost", [args](const std::string& text) { return parse_lost_nodes(text, args->lost); });
-  options.flag("--dry-run", args->is_dry_run);
-  options.flag("--yes", args->yes);
-  options.flag("--json", args->is_json);
-  return [args]() -> int {
-    const std::optional<node::Configuration> configuration = load_config(args->config);
-    if (!configuration) return command::kUsage;
-    const ClusterRecoverArgs* const given = args.get();
-    runtime::RealProcess process({.log_level = LogLevel::kError});
-    return process.run(&run_cluster_recover, given, &configuration->options);
-  };
+void declare_cluster_recover(OptionList& options, ClusterRecoverArgs& args) {
+  declare_config(options, args.config);
+  options.parsed("--lost", [&args](const std::string& text) { return parse_lost_nodes(text, args.lost); });
+  options.flag("--dry-run", args.is_dry_run);
+  options.flag("--yes", args.yes);
+  options.flag("--json", args.is_json);
+}
+
+int start_cluster_recover(const ClusterRecoverArgs& args) {
+  const std::optional<node::Configuration> configuration = load_config(args.config);
+  if (!configuration) return kUsage;
+  runtime::RealProcess process({.log_level = LogLevel::kError});
+  return process.run(&run_cluster_recover, &args, &configuration->options);
 }
 
 }  // namespace
 
-extern constinit const Command kClusterRecoverCommand{"cluster recover", kClusterRecoverPage, &declare_cluster_recover};
+extern constinit const Command kClusterRecoverCommand{"cluster recover", kClusterRecoverPage,
+                                                      &command::action<declare_cluster_recover, start_cluster_recover>};
 
 }  // namespace weir::cli

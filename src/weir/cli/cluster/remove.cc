@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/balance/throttle.h"
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster/auto_balance.h"
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/sql_jobs.h"
@@ -11,16 +12,10 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_features.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/confirm.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/metadata/metadata_version.h"
 
 namespace weir::cli {
-
-using command::counted;
-
 namespace {
 
 constexpr std::string_view kClusterRemovePage = R"(weir cluster remove: decommission a node
@@ -167,8 +162,8 @@ Task<Result<void>> execute_removal(ClientContext& context, Moves moves, BrokerId
   WEIR_CO_CHECK(co_await remove_vote(context, id));
   const Result<void> unregistered = co_await unregister_former_voter(context, id);
   if (!unregistered) {
-    command::report_warning(fmt::format("controller {} stays registered: {}; run kafka-cluster.sh unregister-controller", id,
-                                        unregistered.error().describe()));
+    report_warning(fmt::format("controller {} stays registered: {}; run kafka-cluster.sh unregister-controller", id,
+                               unregistered.error().describe()));
   }
   co_return Result<void>();
 }
@@ -204,7 +199,7 @@ Task<Result<void>> execute_marked_removal(ClientContext& context, BrokerId id, u
   if (done) co_return done;  // the controller deletes the mark
   const Result<void> unmarked = co_await mark_as_removing(context, id, false);
   if (!unmarked)
-    command::report_warning(fmt::format("node {} stays excluded from automatic balancing: {}", id, unmarked.error().describe()));
+    report_warning(fmt::format("node {} stays excluded from automatic balancing: {}", id, unmarked.error().describe()));
   co_return done;
 }
 
@@ -217,7 +212,7 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   JobRemoval jobs;
   if (state.broker(id) != nullptr && admin::has_shared_sql(state.topics))
     jobs = co_await plan_job_removal(&context, id, !state.broker(id)->is_fenced);
-  if (!jobs.warning.empty()) command::report_warning("SQL: " + jobs.warning);
+  if (!jobs.warning.empty()) report_warning("SQL: " + jobs.warning);
   if (!args.cluster.json) {
     fmt::print("move {} from node {} to other brokers\n", counted(plan.new_replicas, "partition"), id);
     if (const size_t shrunk = plan.reassignments.size() - plan.new_replicas; shrunk > 0)
@@ -252,17 +247,16 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_cluster_remove(OptionList& options) {
-  const auto args = std::make_shared<ClusterRemoveArgs>();
-  options.cluster(args->cluster);
-  options.number("id", args->id, 0, INT32_MAX).required();
-  declare_throttle(options, args->throttle);
-  options.flag("--yes", args->yes);
-  return [args] { return run_client(*args, args->cluster, &remove_node, command::OnInterrupt::kStop); };
+void declare_cluster_remove(OptionList& options, ClusterRemoveArgs& args) {
+  options.cluster(args.cluster);
+  options.number("id", args.id, 0, INT32_MAX).required();
+  declare_throttle(options, args.throttle);
+  options.flag("--yes", args.yes);
 }
 
 }  // namespace
 
-extern constinit const Command kClusterRemoveCommand{"cluster remove", kClusterRemovePage, &declare_cluster_remove};
+extern constinit const Command kClusterRemoveCommand{"cluster remove", kClusterRemovePage,
+                                                     &with_cluster<declare_cluster_remove, remove_node, OnInterrupt::kStop>};
 
 }  // namespace weir::cli

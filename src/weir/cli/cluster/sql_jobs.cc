@@ -6,19 +6,14 @@
 #include <fmt/core.h>
 
 #include "weir/admin/partitions.h"
+#include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/codec/json_members.h"
-#include "weir/command/amounts.h"
 #include "weir/command/progress.h"
-#include "weir/command/report.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
-
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kJobsShownMax = 50;
@@ -111,7 +106,7 @@ void print_sql_jobs(const admin::SqlJobs& jobs) {
   fmt::print("\n");
   if (!rows.empty()) table.print();
   if (jobs.jobs.size() > rows.size()) fmt::print("and {} more; see weir sql jobs\n", jobs.jobs.size() - rows.size());
-  if (!jobs.warning.empty()) fmt::print("SQL: {}\n", command::printable(jobs.warning));
+  if (!jobs.warning.empty()) fmt::print("SQL: {}\n", printable(jobs.warning));
 }
 
 void write_sql_jobs(const admin::SqlJobs& jobs, codec::JsonWriter& json) {
@@ -146,11 +141,10 @@ Task<JobRemoval> plan_job_removal(command::ClientContext* context, BrokerId node
 }
 
 void print_job_removal(const JobRemoval& removal, BrokerId node) {
-  for (const admin::SqlJob& job : removal.moved)
-    fmt::print("move SQL {} to another node\n", command::printable(admin::job_text(job)));
+  for (const admin::SqlJob& job : removal.moved) fmt::print("move SQL {} to another node\n", printable(admin::job_text(job)));
   for (const admin::SqlJob& job : removal.lost) {
     fmt::print("SQL {} will be lost, because it uses the files of node {}; drop its objects and create them on another node\n",
-               command::printable(admin::job_text(job)), node.value());
+               printable(admin::job_text(job)), node.value());
   }
 }
 
@@ -163,8 +157,7 @@ Task<Result<void>> drain_jobs(command::ClientContext* context, BrokerId node) {
   changes.front().value.reset();
   const Result<void> reset = co_await context->admin.alter_configs(broker, changes, {context->patience().deadline, {}});
   if (!reset)
-    command::report_warning(
-        fmt::format("cannot remove weir.sql.drain from broker {}: {}", broker.name, reset.error().describe()));
+    report_warning(fmt::format("cannot remove weir.sql.drain from broker {}: {}", broker.name, reset.error().describe()));
   if (done || done.error().code() == ErrorCode::kCancelled) co_return done;
   co_return fail(done.error().within(fmt::format("cannot move the SQL jobs of node {}", broker.name)));
 }

@@ -1,21 +1,20 @@
 #include "weir/cli/cluster/state.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "weir/admin/nodes.h"
+#include "weir/base/amounts.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/client/admin_brokers.h"
-#include "weir/command/amounts.h"
 #include "weir/command/progress.h"
 
 namespace weir::cli {
 
 using client::Patience;
 using command::ClientContext;
-using command::counted;
 using runtime::Task;
 
 namespace {
@@ -47,10 +46,7 @@ Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, co
   const bool is_weir = named("weir.state.dir") != options.end();
   if (is_weir && (factor == options.end() || factor->source == client::ConfigSource::kDefault))
     co_return std::min(kDefaultReplicasMax, state.brokers.size());
-  size_t replica_count = 1;
-  if (factor != options.end() && factor->value)
-    std::from_chars(factor->value->data(), factor->value->data() + factor->value->size(), replica_count);
-  co_return replica_count;
+  co_return factor == options.end() ? 1 : parse_prefix<size_t>(factor->value.value_or(""), 1);
 }
 
 // The new directory of a voter is an observer. Between the removal of the old directory and its own addition, both are.

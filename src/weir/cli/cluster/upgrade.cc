@@ -1,21 +1,14 @@
 // weir cluster upgrade.
 #include <fmt/format.h>
 
+#include "weir/cli/cluster_command.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/client/admin_features.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/metadata/releases.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kClusterUpgradePage = R"(weir cluster upgrade: raise the feature versions to those of a Kafka release
@@ -39,7 +32,7 @@ constexpr Duration kFeaturePollInterval = 50ms;
 constexpr Duration kFeatureDelayMax = 10s;
 
 struct ClusterUpgradeArgs {
-  command::ClusterArgs cluster;
+  ClusterArgs cluster;
   std::string release{metadata::kLatestRelease};
   metadata::ReleaseFeatures features = {};
   bool yes = false;
@@ -96,25 +89,26 @@ Task<Result<void>> upgrade_cluster(ClientContext& context, ClusterUpgradeArgs ar
   co_return Result<void>();
 }
 
-std::function<int()> declare_cluster_upgrade(command::OptionList& options) {
-  const auto args = std::make_shared<ClusterUpgradeArgs>();
-  options.cluster(args->cluster);
-  options.text("--release-version", args->release);
-  options.flag("--yes", args->yes);
-  options.flag("--dry-run", args->dry_run);
-  return [args]() -> int {
-    const auto features = metadata::features_of_release(args->release);
-    if (!features) {
-      command::report(features.error());
-      return command::kUsage;
-    }
-    args->features = *features;
-    return command::run_client(*args, args->cluster, &upgrade_cluster);
-  };
+void declare_cluster_upgrade(OptionList& options, ClusterUpgradeArgs& args) {
+  options.cluster(args.cluster);
+  options.text("--release-version", args.release);
+  options.flag("--yes", args.yes);
+  options.flag("--dry-run", args.dry_run);
+}
+
+int start_cluster_upgrade(ClusterUpgradeArgs& args) {
+  const auto features = metadata::features_of_release(args.release);
+  if (!features) {
+    command::report(features.error());
+    return kUsage;
+  }
+  args.features = *features;
+  return run_client(args, args.cluster, &upgrade_cluster);
 }
 
 }  // namespace
 
-extern constinit const command::Command kClusterUpgradeCommand{"cluster upgrade", kClusterUpgradePage, &declare_cluster_upgrade};
+extern constinit const Command kClusterUpgradeCommand{"cluster upgrade", kClusterUpgradePage,
+                                                      &command::action<declare_cluster_upgrade, start_cluster_upgrade>};
 
 }  // namespace weir::cli

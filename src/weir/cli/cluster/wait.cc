@@ -1,17 +1,13 @@
 // weir cluster wait.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
 #include "weir/command/progress.h"
 
 namespace weir::cli {
-
-using command::duration_text;
-
 namespace {
 
 constexpr std::string_view kClusterWaitPage = R"(weir cluster wait: wait until all replicas are in sync
@@ -76,15 +72,14 @@ Task<Result<void>> wait_for_cluster(ClientContext& context, ClusterWaitArgs args
   co_return Result<void>();
 }
 
-std::function<int()> declare_cluster_wait(OptionList& options) {
-  const auto args = std::make_shared<ClusterWaitArgs>();
-  options.cluster(args->cluster);
-  options.duration("--timeout", args->timeout_ms);
-  return [args] { return run_client(*args, args->cluster, &wait_for_cluster); };
+void declare_cluster_wait(OptionList& options, ClusterWaitArgs& args) {
+  options.cluster(args.cluster);
+  options.duration("--timeout", args.timeout_ms);
 }
 
 }  // namespace
 
-extern constinit const Command kClusterWaitCommand{"cluster wait", kClusterWaitPage, &declare_cluster_wait};
+extern constinit const Command kClusterWaitCommand{"cluster wait", kClusterWaitPage,
+                                                   &with_cluster<declare_cluster_wait, wait_for_cluster>};
 
 }  // namespace weir::cli

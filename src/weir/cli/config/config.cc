@@ -1,10 +1,7 @@
 // weir config: the parent of the configuration commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kConfigPage =

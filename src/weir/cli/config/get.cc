@@ -6,13 +6,10 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/config/target.h"
 #include "weir/command/json_text.h"
-#include "weir/command/table.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::Table;
-using command::json_string;
 using command::nearest_hint;
 
 namespace {
@@ -80,17 +77,15 @@ Task<Result<void>> show_options(ClientContext& context, ConfigGetArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_config_get(OptionList& options) {
-  const auto args = std::make_shared<ConfigGetArgs>();
-  options.cluster(args->cluster);
-  declare_target(options, args->target);
-  options.texts("words", args->names);
-  options.flag("--all,-a", args->all);
-  return [args] { return run_client(*args, args->cluster, &show_options); };
+void declare_config_get(OptionList& options, ConfigGetArgs& args) {
+  options.cluster(args.cluster);
+  declare_target(options, args.target);
+  options.texts("words", args.names);
+  options.flag("--all,-a", args.all);
 }
 
 }  // namespace
 
-extern constinit const Command kConfigGetCommand{"config get", kConfigGetPage, &declare_config_get};
+extern constinit const Command kConfigGetCommand{"config get", kConfigGetPage, &with_cluster<declare_config_get, show_options>};
 
 }  // namespace weir::cli

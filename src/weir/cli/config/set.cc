@@ -1,16 +1,14 @@
 // weir config set.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/config/target.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::counted;
 using command::parse_options;
 
 namespace {
@@ -56,17 +54,15 @@ Task<Result<void>> set_options(ClientContext& context, ConfigSetArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_config_set(OptionList& options) {
-  const auto args = std::make_shared<ConfigSetArgs>();
-  options.cluster(args->cluster);
-  declare_target(options, args->target);
-  options.texts("words", args->pairs);
-  options.texts("--reset", args->resets);
-  return [args] { return run_client(*args, args->cluster, &set_options); };
+void declare_config_set(OptionList& options, ConfigSetArgs& args) {
+  options.cluster(args.cluster);
+  declare_target(options, args.target);
+  options.texts("words", args.pairs);
+  options.texts("--reset", args.resets);
 }
 
 }  // namespace
 
-extern constinit const Command kConfigSetCommand{"config set", kConfigSetPage, &declare_config_set};
+extern constinit const Command kConfigSetCommand{"config set", kConfigSetPage, &with_cluster<declare_config_set, set_options>};
 
 }  // namespace weir::cli

@@ -2,8 +2,6 @@
 
 namespace weir::cli {
 
-using command::explain_topic_error;
-
 client::Resource ConfigTarget::resource() const {
   constexpr auto kClientMetrics = static_cast<client::ResourceType>(16);  // Kafka's CLIENT_METRICS resource type
   if (type == "topic") return {client::ResourceType::kTopic, name};

@@ -3,14 +3,9 @@
 
 #include <string>
 
-#include "weir/command/client_command.h"
-#include "weir/command/option_list.h"
+#include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
-
-using command::ClientContext;
-using command::OptionList;
-using runtime::Task;
 
 struct ConfigTarget {
   std::string type;  // topic, broker, group or client-metrics

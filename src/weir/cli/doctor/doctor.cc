@@ -26,16 +26,12 @@
 #include "weir/command/broker_probe.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using command::BrokerProbe;
-using command::OnInterrupt;
 using command::Progress;
-using command::json_string;
 using command::kFirstContactTimeout;
-using command::printable;
 
 namespace {
 
@@ -340,17 +336,16 @@ Task<Result<void>> run_doctor(ClientContext& context, DoctorArgs args) {
   co_return co_await doctor.run();
 }
 
-std::function<int()> declare_doctor(OptionList& options) {
-  const auto args = std::make_shared<DoctorArgs>();
-  options.cluster(args->cluster);
-  options.flag("--all,-a", args->all);
-  options.text("--url", args->url);
-  options.number("--pid", args->pid, 1, INT32_MAX);
-  return [args] { return run_client(*args, args->cluster, &run_doctor, OnInterrupt::kStop); };
+void declare_doctor(OptionList& options, DoctorArgs& args) {
+  options.cluster(args.cluster);
+  options.flag("--all,-a", args.all);
+  options.text("--url", args.url);
+  options.number("--pid", args.pid, 1, INT32_MAX);
 }
 
 }  // namespace
 
-extern constinit const Command kDoctorCommand{"doctor", kDoctorPage, &declare_doctor};
+extern constinit const Command kDoctorCommand{"doctor", kDoctorPage,
+                                              &with_cluster<declare_doctor, run_doctor, OnInterrupt::kStop>};
 
 }  // namespace weir::cli

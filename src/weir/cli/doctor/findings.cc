@@ -3,13 +3,10 @@
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/record_time.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
-
-using command::iso_text;
-
 namespace {
 
 constexpr TimestampMs kAheadMaxMs = 60'000;

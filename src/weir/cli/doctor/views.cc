@@ -11,6 +11,7 @@
 #include "weir/cli/doctor/dead_letters.h"
 #include "weir/cli/doctor/log_directories.h"
 #include "weir/cli/doctor/served_certificate.h"
+#include "weir/codec/json_members.h"
 
 namespace weir::cli {
 namespace {
@@ -24,14 +25,10 @@ constexpr uint16_t kUsualHttpPort = 8080;
 constexpr int kHttpPortDistance = 2;  // from --port
 constexpr Duration kViewsTimeout = 5s;
 
-std::string text_field_of(const codec::JsonValue& object, std::string_view name) {
-  const codec::JsonValue* const field = object.field(name);
-  return field == nullptr ? "" : field->text;
-}
+std::string text_field_of(const codec::JsonValue& object, std::string_view name) { return member_or_null(object, name).text; }
 
 int64_t integer_field_of(const codec::JsonValue& object, std::string_view name) {
-  const codec::JsonValue* const field = object.field(name);
-  return field == nullptr ? -1 : field->whole.value_or(-1);
+  return member_or_null(object, name).whole.value_or(-1);
 }
 
 // Checks the log directories and views of the node at `where`, and returns its id. Without `topics`, it reads only the jobs.
@@ -100,16 +97,12 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
 
 void check_object_findings(const std::string& subject, const codec::JsonValue& report, Findings& findings) {
   const size_t before = findings.size();
-  if (const codec::JsonValue* const open = report.field("findings")) {
-    for (const codec::JsonValue& one : open->items) {
-      const std::string hint = text_field_of(one, "id").empty() ? "" : "; you can acknowledge it in the web console";
-      findings.push_back({Severity::kWarning, subject, text_field_of(one, "what"), text_field_of(one, "advice") + hint});
-    }
+  for (const codec::JsonValue& one : member_or_null(report, "findings").items) {
+    const std::string hint = text_field_of(one, "id").empty() ? "" : "; you can acknowledge it in the web console";
+    findings.push_back({Severity::kWarning, subject, text_field_of(one, "what"), text_field_of(one, "advice") + hint});
   }
-  if (const codec::JsonValue* const acknowledged = report.field("acknowledged")) {
-    for (const codec::JsonValue& one : acknowledged->items)
-      findings.push_back({Severity::kOk, subject, "acknowledged: " + text_field_of(one, "what")});
-  }
+  for (const codec::JsonValue& one : member_or_null(report, "acknowledged").items)
+    findings.push_back({Severity::kOk, subject, "acknowledged: " + text_field_of(one, "what")});
   if (findings.size() == before) findings.push_back({Severity::kOk, subject, "no view, sink or alert has a warning"});
 }
 
@@ -118,9 +111,7 @@ void check_views(const std::string& subject, const codec::JsonValue& list, Findi
   if (objects == nullptr) return;
   const size_t before = findings.size();
   for (const codec::JsonValue& object : objects->items) {
-    const codec::JsonValue* const warnings = object.field("warnings");
-    if (warnings == nullptr) continue;
-    for (const codec::JsonValue& warning : warnings->items) {
+    for (const codec::JsonValue& warning : member_or_null(object, "warnings").items) {
       findings.push_back({Severity::kWarning, subject, warning.text, "see \"Incomplete results\" in docs/sql.md"});
     }
   }

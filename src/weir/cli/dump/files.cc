@@ -5,7 +5,7 @@
 #include <map>
 
 #include "weir/base/internal_topics.h"
-#include "weir/command/report.h"
+#include "weir/cli/any_command.h"
 #include "weir/command/whole_file.h"
 #include "weir/raft/quorum_state.h"
 #include "weir/raft/snapshot.h"
@@ -22,7 +22,6 @@
 namespace weir::cli {
 
 using command::read_whole_file;
-using command::report;
 
 namespace {
 

@@ -9,14 +9,11 @@
 #include "weir/cli/group/find.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/group_command.h"
-#include "weir/command/output.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using command::find_partitions;
 using command::in_use_error;
-using command::printable;
 
 namespace {
 
@@ -112,16 +109,15 @@ Task<Result<void>> delete_groups(ClientContext& context, GroupDeleteArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_group_delete(OptionList& options) {
-  const auto args = std::make_shared<GroupDeleteArgs>();
-  options.cluster(args->cluster);
-  options.texts("names", args->names).required();
-  options.texts("--topic", args->topics);
-  return [args] { return run_client(*args, args->cluster, &delete_groups); };
+void declare_group_delete(OptionList& options, GroupDeleteArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("names", args.names).required();
+  options.texts("--topic", args.topics);
 }
 
 }  // namespace
 
-extern constinit const Command kGroupDeleteCommand{"group delete", kGroupDeletePage, &declare_group_delete};
+extern constinit const Command kGroupDeleteCommand{"group delete", kGroupDeletePage,
+                                                   &with_cluster<declare_group_delete, delete_groups>};
 
 }  // namespace weir::cli

@@ -4,25 +4,19 @@
 #include <fmt/format.h>
 
 #include "weir/admin/group_requests.h"
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/group/find.h"
-#include "weir/command/amounts.h"
 #include "weir/command/group_command.h"
 #include "weir/command/json_text.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using client::Committed;
 using client::GroupDescription;
 using client::PartitionKey;
-using command::Table;
-using command::count_text;
-using command::json_string;
 using command::offsets_at;
 using command::partitions_text;
-using command::printable;
 
 namespace {
 
@@ -204,15 +198,14 @@ Task<Result<void>> describe_groups(ClientContext& context, GroupDescribeArgs arg
   co_return Result<void>();
 }
 
-std::function<int()> declare_group_describe(OptionList& options) {
-  const auto args = std::make_shared<GroupDescribeArgs>();
-  options.cluster(args->cluster);
-  options.texts("names", args->names).required();
-  return [args] { return run_client(*args, args->cluster, &describe_groups); };
+void declare_group_describe(OptionList& options, GroupDescribeArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("names", args.names).required();
 }
 
 }  // namespace
 
-extern constinit const Command kGroupDescribeCommand{"group describe", kGroupDescribePage, &declare_group_describe};
+extern constinit const Command kGroupDescribeCommand{"group describe", kGroupDescribePage,
+                                                     &with_cluster<declare_group_describe, describe_groups>};
 
 }  // namespace weir::cli

@@ -1,10 +1,7 @@
 // weir group: the parent of the group commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kGroupPage = R"(weir group: manage consumer, share and streams groups

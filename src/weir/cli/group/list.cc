@@ -6,15 +6,8 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_groups.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
-
-using command::printable;
-using command::Table;
-
 namespace {
 
 constexpr std::string_view kGroupListPage = R"(weir group list: list the groups of a cluster
@@ -54,15 +47,13 @@ Task<Result<void>> list_groups(ClientContext& context, GroupListArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_group_list(OptionList& options) {
-  const auto args = std::make_shared<GroupListArgs>();
-  options.cluster(args->cluster);
-  options.texts("--state", args->states);
-  return [args] { return run_client(*args, args->cluster, &list_groups); };
+void declare_group_list(OptionList& options, GroupListArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("--state", args.states);
 }
 
 }  // namespace
 
-extern constinit const Command kGroupListCommand{"group list", kGroupListPage, &declare_group_list};
+extern constinit const Command kGroupListCommand{"group list", kGroupListPage, &with_cluster<declare_group_list, list_groups>};
 
 }  // namespace weir::cli

@@ -1,21 +1,14 @@
 // weir group rebalances.
 #include <fmt/format.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/codec/percent.h"
-#include "weir/command/command.h"
 #include "weir/command/node_client.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
-using command::Command;
 using command::NodeArgs;
 using command::NodeClient;
-using command::OptionList;
-using command::printable;
-using runtime::Task;
 
 namespace {
 
@@ -60,7 +53,7 @@ Task<Result<void>> show_rebalances(NodeClient& node, const GroupRebalancesArgs& 
     const codec::JsonValue* const began = one.field("began");
     const std::string took = text_in(one, "took_ms");
     const std::string who = text_in(one, "who");
-    table.add({command::iso_text(began == nullptr ? 0 : began->whole.value_or(0)), text_in(one, "epoch"),
+    table.add({iso_text(began == nullptr ? 0 : began->whole.value_or(0)), text_in(one, "epoch"),
                took.empty() ? "in progress" : took + " ms",
                who.empty() ? text_in(one, "what") : who + " " + text_in(one, "what")});
   }
@@ -68,18 +61,19 @@ Task<Result<void>> show_rebalances(NodeClient& node, const GroupRebalancesArgs& 
   co_return Result<void>();
 }
 
-std::function<int()> declare_group_rebalances(OptionList& options) {
-  const auto args = std::make_shared<GroupRebalancesArgs>();
-  options.text("name", args->name).required();
-  options.flag("--json", args->node.json);
-  command::add_node_options(options, args->node);
-  return
-      [args] { return command::run_node_command(args->node, [args](NodeClient& node) { return show_rebalances(node, *args); }); };
+void declare_group_rebalances(OptionList& options, GroupRebalancesArgs& args) {
+  options.text("name", args.name).required();
+  options.flag("--json", args.node.json);
+  command::add_node_options(options, args.node);
+}
+
+int start_group_rebalances(const GroupRebalancesArgs& args) {
+  return command::run_node_command(args.node, [&args](NodeClient& node) { return show_rebalances(node, args); });
 }
 
 }  // namespace
 
-extern constinit const Command kGroupRebalancesCommand{"group rebalances", kGroupRebalancesPage, &declare_group_rebalances,
-                                                       "why"};
+extern constinit const Command kGroupRebalancesCommand{"group rebalances", kGroupRebalancesPage,
+                                                       &command::action<declare_group_rebalances, start_group_rebalances>, "why"};
 
 }  // namespace weir::cli

@@ -9,26 +9,19 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/command/group_command.h"
 #include "weir/command/json_text.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 #include "weir/command/units.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
 using client::CommittedOffsets;
 using client::PartitionKey;
 using client::PartitionSet;
-using command::Table;
-using command::When;
 using command::find_group;
 using command::find_partitions;
 using command::in_use_error;
-using command::json_string;
 using command::offsets_at;
 using command::parse_timespan;
 using command::parse_when;
-using command::printable;
 using command::time_hint;
 
 namespace {
@@ -189,24 +182,23 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_group_reset(OptionList& options) {
-  const auto args = std::make_shared<GroupResetArgs>();
-  options.cluster(args->cluster);
-  options.single_argument("name", args->name);
-  options.texts("--topic", args->topics);
-  options.flag("--to-earliest", args->to_earliest);
-  options.flag("--to-latest", args->to_latest);
-  options.number("--to-offset", args->to_offset, 0, INT64_MAX);
-  options.number("--shift-by", args->shift_by);
-  options.text("--to-datetime", args->to_datetime);
-  options.text("--by-duration", args->by_duration);
-  options.flag("--execute", args->execute);
-  options.flag("!--dry-run", args->execute);
-  return [args] { return run_client(*args, args->cluster, &reset_group); };
+void declare_group_reset(OptionList& options, GroupResetArgs& args) {
+  options.cluster(args.cluster);
+  options.single_argument("name", args.name);
+  options.texts("--topic", args.topics);
+  options.flag("--to-earliest", args.to_earliest);
+  options.flag("--to-latest", args.to_latest);
+  options.number("--to-offset", args.to_offset, 0, INT64_MAX);
+  options.number("--shift-by", args.shift_by);
+  options.text("--to-datetime", args.to_datetime);
+  options.text("--by-duration", args.by_duration);
+  options.flag("--execute", args.execute);
+  options.flag("!--dry-run", args.execute);
 }
 
 }  // namespace
 
-extern constinit const Command kGroupResetCommand{"group reset", kGroupResetPage, &declare_group_reset};
+extern constinit const Command kGroupResetCommand{"group reset", kGroupResetPage,
+                                                  &with_cluster<declare_group_reset, reset_group>};
 
 }  // namespace weir::cli

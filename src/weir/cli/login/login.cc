@@ -3,28 +3,19 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/login/server_probe.h"
 #include "weir/cli/login/terminal.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_file.h"
 #include "weir/command/client_properties.h"
-#include "weir/command/command.h"
 #include "weir/command/confirm.h"
-#include "weir/command/report.h"
 #include "weir/command/saved_login.h"
-#include "weir/command/text_width.h"
 #include "weir/command/whole_file.h"
 #include "weir/runtime/private_file.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-using command::printable;
-using command::report;
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kLoginPage = R"(weir login: save credentials for a Weir or Kafka cluster
@@ -176,32 +167,30 @@ Task<Result<void>> log_in(runtime::Environment env, const LoginArgs* args) {
 
 Task<int> run_login(runtime::Environment& env, const LoginArgs* args) {
   const Result<void> done = co_await log_in(env, args);
-  if (done) co_return command::kDone;
+  if (done) co_return kDone;
   report(done.error().message().empty() ? done.error().describe() : done.error().message());
-  co_return done.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
+  co_return done.error().code() == ErrorCode::kInvalidArgument ? kUsage : kFailed;
 }
 
 int login(const LoginArgs& args) {
   if (command::login_file().empty()) {
     report("cannot save the login; set HOME or XDG_CONFIG_HOME");
-    return command::kFailed;
+    return kFailed;
   }
   runtime::RealProcess process({.log_level = LogLevel::kError});
   return process.run(&run_login, &args);
 }
 
-std::function<int()> declare_login(OptionList& options) {
-  const auto args = std::make_shared<LoginArgs>();
-  options.single_argument("server", args->servers);
-  options.text("--user", args->user);
-  options.text("--password-file", args->password_file);
-  const auto fingerprint = options.text("--fingerprint", args->fingerprint);
-  options.text("--ca,--authority", args->ca_file).excludes(fingerprint);
-  return [args] { return login(*args); };
+void declare_login(OptionList& options, LoginArgs& args) {
+  options.single_argument("server", args.servers);
+  options.text("--user", args.user);
+  options.text("--password-file", args.password_file);
+  const auto fingerprint = options.text("--fingerprint", args.fingerprint);
+  options.text("--ca,--authority", args.ca_file).excludes(fingerprint);
 }
 
 }  // namespace
 
-extern constinit const Command kLoginCommand{"login", kLoginPage, &declare_login};
+extern constinit const Command kLoginCommand{"login", kLoginPage, &command::action<declare_login, login>};
 
 }  // namespace weir::cli

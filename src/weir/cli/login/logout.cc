@@ -6,15 +6,10 @@
 
 #include <fmt/format.h>
 
-#include "weir/command/command.h"
-#include "weir/command/report.h"
+#include "weir/cli/any_command.h"
 #include "weir/command/saved_login.h"
 
 namespace weir::cli {
-
-using command::Command;
-using command::OptionList;
-
 namespace {
 
 constexpr std::string_view kLogoutPage = R"(weir logout: delete the credentials saved by weir login
@@ -33,20 +28,18 @@ int logout() {
   const int failure = file.empty() ? ENOENT : ::unlink(file.c_str()) == 0 ? 0 : errno;
   if (failure == ENOENT) {
     fmt::print("not logged in\n");
-    return command::kDone;
+    return kDone;
   }
   if (failure != 0) {
     command::report(fmt::format("cannot remove {}: {}", file, std::generic_category().message(failure)));
-    return command::kFailed;
+    return kFailed;
   }
   fmt::print("logged out\n");
-  return command::kDone;
+  return kDone;
 }
-
-std::function<int()> declare_logout(OptionList& /*options*/) { return &logout; }
 
 }  // namespace
 
-extern constinit const Command kLogoutCommand{"logout", kLogoutPage, &declare_logout};
+extern constinit const Command kLogoutCommand{"logout", kLogoutPage, &command::action<logout>};
 
 }  // namespace weir::cli

@@ -78,29 +78,22 @@ Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorChangeArgs ar
   co_return deleted;
 }
 
-std::function<int()> declare_mirror_pause(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorChangeArgs>();
-  declare_mirror(options, *args);
-  return [args] { return command::run_client(*args, args->cluster, &run_mirror_pause); };
-}
+void declare_mirror_pause(command::OptionList& options, MirrorChangeArgs& args) { declare_mirror(options, args); }
 
-std::function<int()> declare_mirror_resume(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorChangeArgs>();
-  declare_mirror(options, *args);
-  return [args] { return command::run_client(*args, args->cluster, &run_mirror_resume); };
-}
+void declare_mirror_resume(command::OptionList& options, MirrorChangeArgs& args) { declare_mirror(options, args); }
 
-std::function<int()> declare_mirror_delete(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorChangeArgs>();
-  declare_mirror(options, *args);
-  options.flag("--force", args->is_forced);
-  return [args] { return command::run_client(*args, args->cluster, &run_mirror_delete); };
+void declare_mirror_delete(command::OptionList& options, MirrorChangeArgs& args) {
+  declare_mirror(options, args);
+  options.flag("--force", args.is_forced);
 }
 
 }  // namespace
 
-extern constinit const command::Command kMirrorPauseCommand{"mirror pause", kMirrorPausePage, &declare_mirror_pause};
-extern constinit const command::Command kMirrorResumeCommand{"mirror resume", kMirrorResumePage, &declare_mirror_resume};
-extern constinit const command::Command kMirrorDeleteCommand{"mirror delete", kMirrorDeletePage, &declare_mirror_delete};
+extern constinit const command::Command kMirrorPauseCommand{"mirror pause", kMirrorPausePage,
+                                                            &command::with_cluster<declare_mirror_pause, run_mirror_pause>};
+extern constinit const command::Command kMirrorResumeCommand{"mirror resume", kMirrorResumePage,
+                                                             &command::with_cluster<declare_mirror_resume, run_mirror_resume>};
+extern constinit const command::Command kMirrorDeleteCommand{"mirror delete", kMirrorDeletePage,
+                                                             &command::with_cluster<declare_mirror_delete, run_mirror_delete>};
 
 }  // namespace weir::cli

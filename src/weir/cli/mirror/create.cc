@@ -198,26 +198,25 @@ Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_mirror_create(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorCreateArgs>();
-  declare_mirror(options, *args);
-  options.text("--from", args->definition.bootstrap).required();
-  options.text("--source-config", args->source_config);
-  options.text("--topics", args->definition.topics);
-  options.text("--groups", args->definition.groups);
-  options.flag("--acls", args->definition.copies_acls);
-  options.flag("--sql", args->definition.copies_sql);
-  const command::Option url = options.text("--registry", args->definition.registry);
-  options.text("--registry-config", args->registry_config).needs(url);
-  options.bytes("--throttle", args->throttle, uint64_t{1} << 40);
-  const command::Option truncates = options.flag("--truncate", args->options.may_truncate);
-  options.text("--backup-dir", args->backup_dir).needs(truncates);
-  options.flag("--replace", args->options.replaces);
-  return [args] { return command::run_client(*args, args->cluster, &start_mirror); };
+void declare_mirror_create(command::OptionList& options, MirrorCreateArgs& args) {
+  declare_mirror(options, args);
+  options.text("--from", args.definition.bootstrap).required();
+  options.text("--source-config", args.source_config);
+  options.text("--topics", args.definition.topics);
+  options.text("--groups", args.definition.groups);
+  options.flag("--acls", args.definition.copies_acls);
+  options.flag("--sql", args.definition.copies_sql);
+  const command::Option url = options.text("--registry", args.definition.registry);
+  options.text("--registry-config", args.registry_config).needs(url);
+  options.bytes("--throttle", args.throttle, uint64_t{1} << 40);
+  const command::Option truncates = options.flag("--truncate", args.options.may_truncate);
+  options.text("--backup-dir", args.backup_dir).needs(truncates);
+  options.flag("--replace", args.options.replaces);
 }
 
 }  // namespace
 
-extern constinit const command::Command kMirrorCreateCommand{"mirror create", kMirrorCreatePage, &declare_mirror_create};
+extern constinit const command::Command kMirrorCreateCommand{"mirror create", kMirrorCreatePage,
+                                                             &command::with_cluster<declare_mirror_create, start_mirror>};
 
 }  // namespace weir::cli

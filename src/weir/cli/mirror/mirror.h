@@ -2,20 +2,16 @@
 #pragma once
 
 #include "weir/admin/mirrors.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
+#include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
 
-using command::ClientContext;
-using runtime::Task;
-
 struct MirrorArgs {
-  command::ClusterArgs cluster;
+  ClusterArgs cluster;
   std::string name;
 };
 
-void declare_mirror(command::OptionList& options, MirrorArgs& into);
+void declare_mirror(OptionList& options, MirrorArgs& into);
 Task<Result<admin::MirrorStatus>> find_mirror(ClientContext& context, std::string name);
 // These read --source-config and --registry-config, and warn about options without effect. Errors: kInvalidArgument.
 Result<SourceConfig> read_source_config(const std::string& path);

@@ -68,17 +68,16 @@ Task<Result<void>> promote_mirror_topics(ClientContext& context, MirrorPromoteAr
   co_return Result<void>();
 }
 
-std::function<int()> declare_mirror_promote(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorPromoteArgs>();
-  declare_mirror(options, *args);
-  options.text("--topics", args->topics);
-  options.flag("--force", args->is_forced);
-  options.duration("--timeout", args->timeout_ms, INT32_MAX);
-  return [args] { return command::run_client(*args, args->cluster, &promote_mirror_topics); };
+void declare_mirror_promote(command::OptionList& options, MirrorPromoteArgs& args) {
+  declare_mirror(options, args);
+  options.text("--topics", args.topics);
+  options.flag("--force", args.is_forced);
+  options.duration("--timeout", args.timeout_ms, INT32_MAX);
 }
 
 }  // namespace
 
-extern constinit const command::Command kMirrorPromoteCommand{"mirror promote", kMirrorPromotePage, &declare_mirror_promote};
+extern constinit const command::Command kMirrorPromoteCommand{
+    "mirror promote", kMirrorPromotePage, &command::with_cluster<declare_mirror_promote, promote_mirror_topics>};
 
 }  // namespace weir::cli

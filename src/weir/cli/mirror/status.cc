@@ -65,11 +65,9 @@ Task<Result<void>> show_mirrors(ClientContext& context, MirrorArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_mirror_status(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorArgs>();
-  options.cluster(args->cluster);
-  options.text("mirror", args->name);
-  return [args] { return command::run_client(*args, args->cluster, &show_mirrors); };
+void declare_mirror_status(command::OptionList& options, MirrorArgs& args) {
+  options.cluster(args.cluster);
+  options.text("mirror", args.name);
 }
 
 }  // namespace
@@ -105,6 +103,7 @@ void print_mirror(const admin::MirrorStatus& mirror, bool is_json) {
   print_mirror_section("not copied", skipped);
 }
 
-extern constinit const command::Command kMirrorStatusCommand{"mirror status", kMirrorStatusPage, &declare_mirror_status};
+extern constinit const command::Command kMirrorStatusCommand{"mirror status", kMirrorStatusPage,
+                                                             &command::with_cluster<declare_mirror_status, show_mirrors>};
 
 }  // namespace weir::cli

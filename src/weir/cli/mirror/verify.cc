@@ -223,16 +223,15 @@ Task<Result<void>> verify_mirror(ClientContext& context, MirrorVerifyArgs args) 
   co_return done ? verifier.print(args) : done;
 }
 
-std::function<int()> declare_mirror_verify(command::OptionList& options) {
-  const auto args = std::make_shared<MirrorVerifyArgs>();
-  declare_mirror(options, *args);
-  options.texts("--topic", args->topics);
-  options.text("--source-config", args->source_config);
-  return [args] { return command::run_client(*args, args->cluster, &verify_mirror); };
+void declare_mirror_verify(command::OptionList& options, MirrorVerifyArgs& args) {
+  declare_mirror(options, args);
+  options.texts("--topic", args.topics);
+  options.text("--source-config", args.source_config);
 }
 
 }  // namespace
 
-extern constinit const command::Command kMirrorVerifyCommand{"mirror verify", kMirrorVerifyPage, &declare_mirror_verify};
+extern constinit const command::Command kMirrorVerifyCommand{"mirror verify", kMirrorVerifyPage,
+                                                             &command::with_cluster<declare_mirror_verify, verify_mirror>};
 
 }  // namespace weir::cli

@@ -3,14 +3,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/quota/entity.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kQuotaDeletePage = R"(weir quota delete: delete all quotas of a client ID, user or IP address
@@ -45,19 +43,18 @@ Task<Result<void>> delete_quotas(ClientContext& context, QuotaDeleteArgs args) {
   if (args.cluster.json)
     command::print_json_line(codec::JsonWriter().begin_object().field("deleted", count).end_object());
   else
-    fmt::print("deleted {} of {}\n", command::counted(count, "quota"), quota_entity_text(entity));
+    fmt::print("deleted {} of {}\n", counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();
 }
 
-std::function<int()> declare_quota_delete(OptionList& options) {
-  const auto args = std::make_shared<QuotaDeleteArgs>();
-  options.cluster(args->cluster);
-  declare_entity(options, args->entity_args);
-  return [args] { return run_client(*args, args->cluster, &delete_quotas); };
+void declare_quota_delete(OptionList& options, QuotaDeleteArgs& args) {
+  options.cluster(args.cluster);
+  declare_entity(options, args.entity_args);
 }
 
 }  // namespace
 
-extern constinit const Command kQuotaDeleteCommand{"quota delete", kQuotaDeletePage, &declare_quota_delete};
+extern constinit const Command kQuotaDeleteCommand{"quota delete", kQuotaDeletePage,
+                                                   &with_cluster<declare_quota_delete, delete_quotas>};
 
 }  // namespace weir::cli

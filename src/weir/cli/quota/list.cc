@@ -1,17 +1,12 @@
 // weir quota list.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/quota/entity.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
 
 namespace weir::cli {
-
-using command::Table;
-
 namespace {
 
 constexpr std::string_view kQuotaListPage = R"(weir quota list: list client quotas
@@ -26,7 +21,7 @@ example
 )";
 
 std::string amount_of(std::string_view quota, double value) {
-  if (quota.ends_with("byte_rate")) return command::bytes_text(value) + "/s";
+  if (quota.ends_with("byte_rate")) return bytes_text(value) + "/s";
   if (quota == "request_percentage") return fmt::format("{:g} % of a thread", value);
   return fmt::format("{:g}/s", value);
 }
@@ -50,14 +45,10 @@ Task<Result<void>> list_quotas(ClientContext& context, ClusterArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_quota_list(OptionList& options) {
-  const auto args = std::make_shared<ClusterArgs>();
-  options.cluster(*args);
-  return [args] { return run_client(*args, *args, &list_quotas); };
-}
+void declare_quota_list(OptionList& options, ClusterArgs& args) { options.cluster(args); }
 
 }  // namespace
 
-extern constinit const Command kQuotaListCommand{"quota list", kQuotaListPage, &declare_quota_list};
+extern constinit const Command kQuotaListCommand{"quota list", kQuotaListPage, &with_cluster<declare_quota_list, list_quotas>};
 
 }  // namespace weir::cli

@@ -1,10 +1,7 @@
 // weir quota: the parent of the quota commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kQuotaPage = R"(weir quota: manage the client quotas of a Weir or Kafka cluster

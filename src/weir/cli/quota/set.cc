@@ -1,14 +1,12 @@
 // weir quota set.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/quota/entity.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kQuotaSetPage = R"(weir quota set: set per-broker quotas for a client ID, user or IP address
@@ -65,24 +63,22 @@ Task<Result<void>> set_quotas(ClientContext& context, QuotaSetArgs args) {
   if (args.cluster.json)
     command::print_json_line(codec::JsonWriter().begin_object().field("changed", count).end_object());
   else
-    fmt::print("set {} for {}\n", command::counted(count, "quota"), quota_entity_text(entity));
+    fmt::print("set {} for {}\n", counted(count, "quota"), quota_entity_text(entity));
   co_return Result<void>();
 }
 
-std::function<int()> declare_quota_set(OptionList& options) {
-  const auto args = std::make_shared<QuotaSetArgs>();
-  options.cluster(args->cluster);
-  declare_entity(options, args->entity_args);
-  options.bytes("--produce", args->produce, INT64_MAX);
-  options.bytes("--consume", args->consume, INT64_MAX);
-  options.number("--requests", args->requests);
-  options.number("--mutations,--changes", args->changes);
-  options.number("--connections", args->connections);
-  return [args] { return run_client(*args, args->cluster, &set_quotas); };
+void declare_quota_set(OptionList& options, QuotaSetArgs& args) {
+  options.cluster(args.cluster);
+  declare_entity(options, args.entity_args);
+  options.bytes("--produce", args.produce, INT64_MAX);
+  options.bytes("--consume", args.consume, INT64_MAX);
+  options.number("--requests", args.requests);
+  options.number("--mutations,--changes", args.changes);
+  options.number("--connections", args.connections);
 }
 
 }  // namespace
 
-extern constinit const Command kQuotaSetCommand{"quota set", kQuotaSetPage, &declare_quota_set};
+extern constinit const Command kQuotaSetCommand{"quota set", kQuotaSetPage, &with_cluster<declare_quota_set, set_quotas>};
 
 }  // namespace weir::cli

@@ -2,19 +2,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/cli/any_command.h"
 #include "weir/cli/load_config.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
-#include "weir/command/exit_code.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/node/recovery/snapshot_marker.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kRecoveryBeginPage = R"(weir recovery begin: declare that a node's directories are a snapshot
@@ -44,13 +38,13 @@ runtime::Task<int> run_recovery_begin(runtime::Environment& env, std::vector<std
   const Result<node::DeclaredNode> declared = co_await node::declare_snapshot(env.disk, std::move(dirs));
   if (!declared) {
     command::report(declared.error());
-    co_return command::kFailed;
+    co_return kFailed;
   }
   if (is_json) {
     codec::JsonWriter json;
     json.begin_object().field("cluster", declared->cluster_id).field("node", declared->id);
     command::print_json_line(json.key("other_nodes").array(declared->other_nodes).end_object());
-    co_return command::kDone;
+    co_return kDone;
   }
   fmt::print("node {} of cluster {} is declared a snapshot; next steps\n", declared->id, declared->cluster_id);
   if (!declared->other_nodes.empty())
@@ -58,23 +52,24 @@ runtime::Task<int> run_recovery_begin(runtime::Environment& env, std::vector<std
                fmt::join(declared->other_nodes, ", "));
   fmt::print("  start the {} as usual\n  once the original is gone, run weir recovery finish\n",
              declared->other_nodes.empty() ? "node" : "nodes");
-  co_return command::kDone;
+  co_return kDone;
 }
 
-std::function<int()> declare_recovery_begin(OptionList& options) {
-  const auto args = std::make_shared<RecoveryBeginArgs>();
-  declare_config(options, args->config);
-  options.flag("--json", args->is_json);
-  return [args]() -> int {
-    const std::optional<node::Configuration> configuration = load_config(args->config);
-    if (!configuration) return command::kUsage;
-    runtime::RealProcess process({.log_level = LogLevel::kError});
-    return process.run(&run_recovery_begin, configuration->options.logs.dirs, args->is_json);
-  };
+void declare_recovery_begin(OptionList& options, RecoveryBeginArgs& args) {
+  declare_config(options, args.config);
+  options.flag("--json", args.is_json);
+}
+
+int start_recovery_begin(const RecoveryBeginArgs& args) {
+  const std::optional<node::Configuration> configuration = load_config(args.config);
+  if (!configuration) return kUsage;
+  runtime::RealProcess process({.log_level = LogLevel::kError});
+  return process.run(&run_recovery_begin, configuration->options.logs.dirs, args.is_json);
 }
 
 }  // namespace
 
-extern constinit const Command kRecoveryBeginCommand{"recovery begin", kRecoveryBeginPage, &declare_recovery_begin};
+extern constinit const Command kRecoveryBeginCommand{"recovery begin", kRecoveryBeginPage,
+                                                     &command::action<declare_recovery_begin, start_recovery_begin>};
 
 }  // namespace weir::cli

@@ -5,17 +5,11 @@
 #include <fmt/format.h>
 
 #include "weir/admin/recoveries.h"
+#include "weir/cli/cluster_command.h"
 #include "weir/client/recoveries.h"
-#include "weir/command/client_command.h"
-#include "weir/command/command.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 namespace {
-
-using command::ClientContext;
-using command::ClusterArgs;
-using runtime::Task;
 
 constexpr std::string_view kRecoveryPage = R"(weir recovery: see what a promotion or a restore has lost, and complete it
 
@@ -64,7 +58,7 @@ struct RecoveryArgs {
 
 void print_recovery(const Recovery& recovery, bool is_json) {
   if (is_json) return fmt::print("{}\n", admin::recovery_json(recovery));
-  for (const std::string& line : admin::recovery_lines(recovery)) fmt::print("{}\n", command::printable(line));
+  for (const std::string& line : admin::recovery_lines(recovery)) fmt::print("{}\n", printable(line));
 }
 
 Task<Result<void>> show_recoveries(ClientContext& context, RecoveryArgs args) {
@@ -106,23 +100,19 @@ Task<Result<void>> finish_recovery(ClientContext& context, RecoveryArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_recovery_status(command::OptionList& options) {
-  const auto args = std::make_shared<RecoveryArgs>();
-  options.cluster(args->cluster);
-  return [args] { return command::run_client(*args, args->cluster, &show_recoveries); };
-}
+void declare_recovery_status(OptionList& options, RecoveryArgs& args) { options.cluster(args.cluster); }
 
-std::function<int()> declare_recovery_finish(command::OptionList& options) {
-  const auto args = std::make_shared<RecoveryArgs>();
-  options.cluster(args->cluster);
-  options.flag("--discard-tiered", args->discards_tiered);
-  return [args] { return command::run_client(*args, args->cluster, &finish_recovery); };
+void declare_recovery_finish(OptionList& options, RecoveryArgs& args) {
+  options.cluster(args.cluster);
+  options.flag("--discard-tiered", args.discards_tiered);
 }
 
 }  // namespace
 
-extern constinit const command::Command kRecoveryCommand{"recovery", kRecoveryPage, nullptr};
-extern constinit const command::Command kRecoveryStatusCommand{"recovery status", kRecoveryStatusPage, &declare_recovery_status};
-extern constinit const command::Command kRecoveryFinishCommand{"recovery finish", kRecoveryFinishPage, &declare_recovery_finish};
+extern constinit const Command kRecoveryCommand{"recovery", kRecoveryPage, nullptr};
+extern constinit const Command kRecoveryStatusCommand{"recovery status", kRecoveryStatusPage,
+                                                      &with_cluster<declare_recovery_status, show_recoveries>};
+extern constinit const Command kRecoveryFinishCommand{"recovery finish", kRecoveryFinishPage,
+                                                      &with_cluster<declare_recovery_finish, finish_recovery>};
 
 }  // namespace weir::cli

@@ -4,18 +4,14 @@
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/tier/tier.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
-#include "weir/command/output.h"
 #include "weir/tier/cluster/generation.h"
 #include "weir/tier/cluster/survey.h"
 #include "weir/tier/manifest.h"
 
 namespace weir::cli {
-
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kTierCheckPage = R"(weir tier check: find missing, corrupt and unused objects in tiered storage
@@ -132,21 +128,22 @@ Task<Result<int>> run_tier_check(tier::ClusterStore& store, const TierCheckArgs&
   const auto is_manifest = [](const auto& one) { return one.first.ends_with(tier::kManifestName); };
   if (!args.tier.is_json && std::ranges::any_of(found.damage, is_manifest)) fmt::print("weir tier repair rebuilds manifests\n");
   if (!args.tier.is_json && !args.verifies) fmt::print("the records were not read; --verify also finds corrupt records\n");
-  co_return found.damage.empty() ? command::kDone : command::kFailed;
+  co_return found.damage.empty() ? kDone : kFailed;
 }
 
-std::function<int()> declare_tier_check(OptionList& options) {
-  const auto args = std::make_shared<TierCheckArgs>();
-  declare_tier(options, args->tier);
-  options.flag("--verify", args->verifies);
-  return [args] {
-    return run_tier_command(args->tier,
-                            [&](tier::ClusterStore& store, const node::NodeOptions&) { return run_tier_check(store, *args); });
-  };
+void declare_tier_check(OptionList& options, TierCheckArgs& args) {
+  declare_tier(options, args.tier);
+  options.flag("--verify", args.verifies);
+}
+
+int start_tier_check(const TierCheckArgs& args) {
+  return run_tier_command(args.tier,
+                          [&](tier::ClusterStore& store, const node::NodeOptions&) { return run_tier_check(store, args); });
 }
 
 }  // namespace
 
-extern constinit const command::Command kTierCheckCommand{"tier check", kTierCheckPage, &declare_tier_check};
+extern constinit const Command kTierCheckCommand{"tier check", kTierCheckPage,
+                                                 &command::action<declare_tier_check, start_tier_check>};
 
 }  // namespace weir::cli

@@ -2,16 +2,12 @@
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/tier/tier.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
-#include "weir/command/output.h"
 #include "weir/tier/cluster/repair.h"
 
 namespace weir::cli {
-
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kTierRepairPage = R"(weir tier repair: rebuild lost manifests in tiered storage
@@ -100,21 +96,22 @@ Task<Result<int>> run_tier_repair(tier::ClusterStore& store, const TierRepairArg
   else
     print_tier_repairs(repairs, args.is_dry_run);
   WEIR_CO_CHECK(done);
-  co_return command::kDone;
+  co_return kDone;
 }
 
-std::function<int()> declare_tier_repair(OptionList& options) {
-  const auto args = std::make_shared<TierRepairArgs>();
-  declare_tier(options, args->tier);
-  options.flag("--dry-run", args->is_dry_run);
-  return [args] {
-    return run_tier_command(args->tier,
-                            [&](tier::ClusterStore& store, const node::NodeOptions&) { return run_tier_repair(store, *args); });
-  };
+void declare_tier_repair(OptionList& options, TierRepairArgs& args) {
+  declare_tier(options, args.tier);
+  options.flag("--dry-run", args.is_dry_run);
+}
+
+int start_tier_repair(const TierRepairArgs& args) {
+  return run_tier_command(args.tier,
+                          [&](tier::ClusterStore& store, const node::NodeOptions&) { return run_tier_repair(store, args); });
 }
 
 }  // namespace
 
-extern constinit const command::Command kTierRepairCommand{"tier repair", kTierRepairPage, &declare_tier_repair};
+extern constinit const Command kTierRepairCommand{"tier repair", kTierRepairPage,
+                                                  &command::action<declare_tier_repair, start_tier_repair>};
 
 }  // namespace weir::cli

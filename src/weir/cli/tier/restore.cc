@@ -5,11 +5,9 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/amounts.h"
+#include "weir/cli/any_command.h"
 #include "weir/cli/tier/tier.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/command.h"
-#include "weir/command/output.h"
-#include "weir/command/report.h"
 #include "weir/node/tier/restored_directory.h"
 #include "weir/runtime/wait_queue.h"
 #include "weir/tier/cluster/generation.h"
@@ -17,7 +15,6 @@
 namespace weir::cli {
 
 using node::TierRestorePlan;
-using runtime::Task;
 
 namespace {
 
@@ -157,7 +154,7 @@ Task<Result<int>> run_tier_restore(tier::ClusterStore& store, const node::NodeOp
                 [&](const auto& one) { return !one.is_readable || plan.image.partition(one.topic_id, one.index) == nullptr; });
   if (args.tier.is_json) {
     print_tier_restore_json(plan, !args.is_dry_run);
-    co_return command::kDone;
+    co_return kDone;
   }
   print_tier_restore(plan, env.clock.wall_ms());
   if (args.is_dry_run) {
@@ -169,29 +166,29 @@ Task<Result<int>> run_tier_restore(tier::ClusterStore& store, const node::NodeOp
         "  run weir recovery status to see what may be lost or repeated\n",
         plan.is_read_only ? " read-only" : "", plan.identity.node_id, args.tier.url);
   }
-  co_return command::kDone;
+  co_return kDone;
 }
 
-std::function<int()> declare_tier_restore(OptionList& options) {
-  const auto args = std::make_shared<TierRestoreArgs>();
-  declare_tier(options, args->tier);
-  options.text("--data-dir", args->tier.config.data_dir);
-  options.flag("--dry-run", args->is_dry_run);
-  options.flag("--read-only", args->is_read_only);
-  options.flag("--keep-expired", args->keeps_expired);
-  return [args]() -> int {
-    if (!args->tier.config.data_dir && args->tier.config.file.empty()) {
-      command::report("--data-dir or --config is required");
-      return command::kUsage;
-    }
-    return run_tier_command(args->tier, [&](tier::ClusterStore& store, const node::NodeOptions& node) {
-      return run_tier_restore(store, node, *args);
-    });
-  };
+void declare_tier_restore(OptionList& options, TierRestoreArgs& args) {
+  declare_tier(options, args.tier);
+  options.text("--data-dir", args.tier.config.data_dir);
+  options.flag("--dry-run", args.is_dry_run);
+  options.flag("--read-only", args.is_read_only);
+  options.flag("--keep-expired", args.keeps_expired);
+}
+
+int start_tier_restore(const TierRestoreArgs& args) {
+  if (!args.tier.config.data_dir && args.tier.config.file.empty()) {
+    command::report("--data-dir or --config is required");
+    return kUsage;
+  }
+  return run_tier_command(
+      args.tier, [&](tier::ClusterStore& store, const node::NodeOptions& node) { return run_tier_restore(store, node, args); });
 }
 
 }  // namespace
 
-extern constinit const command::Command kTierRestoreCommand{"tier restore", kTierRestorePage, &declare_tier_restore};
+extern constinit const Command kTierRestoreCommand{"tier restore", kTierRestorePage,
+                                                   &command::action<declare_tier_restore, start_tier_restore>};
 
 }  // namespace weir::cli

@@ -3,15 +3,11 @@
 #include <algorithm>
 
 #include "weir/base/amounts.h"
-#include "weir/command/command.h"
-#include "weir/command/report.h"
+#include "weir/cli/any_command.h"
 #include "weir/node/tier_store.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::cli {
-
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kTierPage = R"(weir tier: check and repair tiered storage, or rebuild a cluster from it
@@ -44,7 +40,7 @@ Task<int> tier_exit_code(runtime::Environment& env, const TierArgs* args, const 
   if (code) co_return *code;
   command::report(code.error());
   const ErrorCode cause = code.error().code();
-  co_return cause == ErrorCode::kInvalidArgument || cause == ErrorCode::kInvalidConfig ? command::kUsage : command::kFailed;
+  co_return cause == ErrorCode::kInvalidArgument || cause == ErrorCode::kInvalidConfig ? kUsage : kFailed;
 }
 
 }  // namespace
@@ -65,7 +61,7 @@ int run_tier_command(TierArgs args, const TierAction& action) {
   if (!args.endpoint.empty()) overrides.push_back("weir.tier.endpoint=" + args.endpoint);
   if (!args.region.empty()) overrides.push_back("weir.tier.region=" + args.region);
   const std::optional<node::Configuration> configuration = load_config(args.config);
-  if (!configuration) return command::kUsage;
+  if (!configuration) return kUsage;
   runtime::RealProcess process({.log_level = LogLevel::kError});
   return process.run(&tier_exit_code, &std::as_const(args), &configuration->options, &action);
 }
@@ -77,6 +73,6 @@ std::string tier_age_text(TimestampMs then, TimestampMs now) {
          (then < now ? " ago" : " in the future");
 }
 
-extern constinit const command::Command kTierCommand{"tier", kTierPage, nullptr};
+extern constinit const Command kTierCommand{"tier", kTierPage, nullptr};
 
 }  // namespace weir::cli

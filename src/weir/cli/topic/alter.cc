@@ -3,13 +3,10 @@
 
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::explain_topic_error;
-using command::find_topic;
 using command::parse_options;
 
 namespace {
@@ -69,18 +66,17 @@ Task<Result<void>> alter_topic(ClientContext& context, TopicAlterArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_topic_alter(OptionList& options) {
-  const auto args = std::make_shared<TopicAlterArgs>();
-  options.cluster(args->cluster);
-  options.single_argument("name", args->name);
-  options.number("--partitions", args->partitions, 1, 1'000'000);
-  options.texts("--config", args->configs);
-  options.texts("--reset", args->resets);
-  return [args] { return run_client(*args, args->cluster, &alter_topic); };
+void declare_topic_alter(OptionList& options, TopicAlterArgs& args) {
+  options.cluster(args.cluster);
+  options.single_argument("name", args.name);
+  options.number("--partitions", args.partitions, 1, 1'000'000);
+  options.texts("--config", args.configs);
+  options.texts("--reset", args.resets);
 }
 
 }  // namespace
 
-extern constinit const Command kTopicAlterCommand{"topic alter", kTopicAlterPage, &declare_topic_alter};
+extern constinit const Command kTopicAlterCommand{"topic alter", kTopicAlterPage,
+                                                  &with_cluster<declare_topic_alter, alter_topic>};
 
 }  // namespace weir::cli

@@ -3,12 +3,10 @@
 
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
 
-using command::explain_topic_error;
 using command::parse_options;
 
 namespace {
@@ -72,19 +70,18 @@ Task<Result<void>> create_topics(ClientContext& context, TopicCreateArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_topic_create(OptionList& options) {
-  const auto args = std::make_shared<TopicCreateArgs>();
-  options.cluster(args->cluster);
-  options.texts("names", args->names).required();
-  options.number("--partitions", args->partitions, 1, 1'000'000);
-  options.texts("--config", args->configs);
-  options.number("--replicas", args->replicas, 1, 32'767);
-  options.flag("--dry-run", args->dry_run);
-  return [args] { return run_client(*args, args->cluster, &create_topics); };
+void declare_topic_create(OptionList& options, TopicCreateArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("names", args.names).required();
+  options.number("--partitions", args.partitions, 1, 1'000'000);
+  options.texts("--config", args.configs);
+  options.number("--replicas", args.replicas, 1, 32'767);
+  options.flag("--dry-run", args.dry_run);
 }
 
 }  // namespace
 
-extern constinit const Command kTopicCreateCommand{"topic create", kTopicCreatePage, &declare_topic_create};
+extern constinit const Command kTopicCreateCommand{"topic create", kTopicCreatePage,
+                                                   &with_cluster<declare_topic_create, create_topics>};
 
 }  // namespace weir::cli

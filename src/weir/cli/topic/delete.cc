@@ -5,12 +5,8 @@
 
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
 
 namespace weir::cli {
-
-using command::explain_topic_error;
-
 namespace {
 
 constexpr std::string_view kTopicDeletePage = R"(weir topic delete: delete topics and all their records
@@ -56,15 +52,14 @@ Task<Result<void>> delete_topics(ClientContext& context, TopicDeleteArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_topic_delete(OptionList& options) {
-  const auto args = std::make_shared<TopicDeleteArgs>();
-  options.cluster(args->cluster);
-  options.texts("names", args->names).required();
-  return [args] { return run_client(*args, args->cluster, &delete_topics); };
+void declare_topic_delete(OptionList& options, TopicDeleteArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("names", args.names).required();
 }
 
 }  // namespace
 
-extern constinit const Command kTopicDeleteCommand{"topic delete", kTopicDeletePage, &declare_topic_delete};
+extern constinit const Command kTopicDeleteCommand{"topic delete", kTopicDeletePage,
+                                                   &with_cluster<declare_topic_delete, delete_topics>};
 
 }  // namespace weir::cli

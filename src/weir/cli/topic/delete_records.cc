@@ -6,17 +6,9 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/partition_list.h"
-#include "weir/command/table.h"
-#include "weir/command/when.h"
 
 namespace weir::cli {
 
-using command::Table;
-using command::When;
-using command::explain_topic_error;
-using command::find_topic;
-using command::iso_text;
-using command::json_string;
 using command::parse_partitions;
 using command::parse_when;
 using command::time_hint;
@@ -121,18 +113,17 @@ Task<Result<void>> delete_records(ClientContext& context, DeleteRecordsArgs args
   co_return Result<void>();
 }
 
-std::function<int()> declare_delete_records(OptionList& options) {
-  const auto args = std::make_shared<DeleteRecordsArgs>();
-  options.cluster(args->cluster);
-  options.single_argument("name", args->name);
-  options.text("--before", args->before).required();
-  options.texts("--partition,-p", args->partitions);
-  options.flag("--dry-run", args->dry_run);
-  return [args] { return run_client(*args, args->cluster, &delete_records); };
+void declare_delete_records(OptionList& options, DeleteRecordsArgs& args) {
+  options.cluster(args.cluster);
+  options.single_argument("name", args.name);
+  options.text("--before", args.before).required();
+  options.texts("--partition,-p", args.partitions);
+  options.flag("--dry-run", args.dry_run);
 }
 
 }  // namespace
 
-extern constinit const Command kTopicDeleteRecordsCommand{"topic delete-records", kDeleteRecordsPage, &declare_delete_records};
+extern constinit const Command kTopicDeleteRecordsCommand{"topic delete-records", kDeleteRecordsPage,
+                                                          &with_cluster<declare_delete_records, delete_records>};
 
 }  // namespace weir::cli

@@ -12,15 +12,10 @@
 #include "weir/client/topic_mirror.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/json_text.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using client::TopicPtr;
-using command::find_topic;
-using command::json_string;
-using command::Table;
 
 namespace {
 
@@ -76,7 +71,7 @@ void print_tiered_sizes(const TieredSizes& sizes) {
   table.print();
   for (const auto& [index, size] : sizes) {
     const std::string& error = size.tier.first_error();
-    if (!error.empty()) fmt::print("tiered storage fails for partition {}: {}\n", index, command::printable(error));
+    if (!error.empty()) fmt::print("tiered storage fails for partition {}: {}\n", index, printable(error));
   }
 }
 
@@ -118,7 +113,7 @@ void print_topic_holds(const TopicHolds& holds) {
   for (const auto& [index, readers] : holds) {
     if (!readers) table.add({fmt::to_string(index), "?", "?", "?", "?"});
     for (const admin::RetentionHold& hold : readers.value_or(std::vector<admin::RetentionHold>())) {
-      const std::string reader = command::printable(hold.reader);
+      const std::string reader = printable(hold.reader);
       const std::string offset = hold.next != kNoOffset ? fmt::to_string(hold.next) : hold.is_unknown ? "?" : "none";
       table.add(
           {fmt::to_string(index), reader, offset, bytes_text(static_cast<double>(hold.held_bytes)), hold_remainder_text(hold)});
@@ -168,7 +163,7 @@ Task<TopicMirror> read_topic_mirror(ClientContext& context, std::string name) {
 void print_topic_mirror(const TopicMirror& mirror) {
   if (mirror.name.empty()) return;
   fmt::print("\nread-only copy of mirror {}: {}, lag {}\n", mirror.name, mirror.state, mirror_lag_text(mirror.lag));
-  for (const std::string& error : mirror.errors) fmt::print("{}\n", command::printable(error));
+  for (const std::string& error : mirror.errors) fmt::print("{}\n", printable(error));
 }
 
 std::string topic_mirror_field(const TopicMirror& mirror) {
@@ -256,15 +251,14 @@ Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs arg
   co_return Result<void>();
 }
 
-std::function<int()> declare_topic_describe(OptionList& options) {
-  const auto args = std::make_shared<TopicDescribeArgs>();
-  options.cluster(args->cluster);
-  options.texts("names", args->names).required();
-  return [args] { return run_client(*args, args->cluster, &describe_topics); };
+void declare_topic_describe(OptionList& options, TopicDescribeArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("names", args.names).required();
 }
 
 }  // namespace
 
-extern constinit const Command kTopicDescribeCommand{"topic describe", kTopicDescribePage, &declare_topic_describe};
+extern constinit const Command kTopicDescribeCommand{"topic describe", kTopicDescribePage,
+                                                     &with_cluster<declare_topic_describe, describe_topics>};
 
 }  // namespace weir::cli

@@ -5,13 +5,8 @@
 
 #include "weir/cli/cluster_command.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
 
 namespace weir::cli {
-
-using command::Table;
-
 namespace {
 
 constexpr std::string_view kTopicListPage = R"(weir topic list: list the topics of a cluster
@@ -63,15 +58,13 @@ Task<Result<void>> list_topics(ClientContext& context, TopicListArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_topic_list(OptionList& options) {
-  const auto args = std::make_shared<TopicListArgs>();
-  options.cluster(args->cluster);
-  options.flag("--all,-a", args->all);
-  return [args] { return run_client(*args, args->cluster, &list_topics); };
+void declare_topic_list(OptionList& options, TopicListArgs& args) {
+  options.cluster(args.cluster);
+  options.flag("--all,-a", args.all);
 }
 
 }  // namespace
 
-extern constinit const Command kTopicListCommand{"topic list", kTopicListPage, &declare_topic_list};
+extern constinit const Command kTopicListCommand{"topic list", kTopicListPage, &with_cluster<declare_topic_list, list_topics>};
 
 }  // namespace weir::cli

@@ -1,10 +1,7 @@
 // weir topic: the parent of the topic commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kTopicPage = R"(weir topic: manage the topics of a Weir or Kafka cluster

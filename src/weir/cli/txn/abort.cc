@@ -3,24 +3,20 @@
 // A transaction that a coordinator knows is aborted through that coordinator, in all of its partitions. Writing an abort marker
 // to one partition would let the producer commit the rest. Only a hanging transaction (an orphan, caused by a record that arrived
 // after its transaction ended) gets a marker directly. The transaction state log tells the two cases apart.
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using client::OpenTransaction;
 using client::PartitionKey;
 using client::TransactionDescription;
-using command::duration_text;
-using command::printable;
 
 namespace {
 
@@ -72,8 +68,7 @@ Task<Result<Duration>> max_transaction_timeout(ClientContext& context, Partition
               co_await context.admin.describe_configs({client::ResourceType::kBroker, leader}, context.patience()));
   int64_t longest_ms = kMaxTimeoutDefaultMs;
   for (const client::ConfigEntry& one : configs) {
-    if (one.name != "transaction.max.timeout.ms" || !one.value) continue;
-    std::from_chars(one.value->data(), one.value->data() + one.value->size(), longest_ms);
+    if (one.name == "transaction.max.timeout.ms" && one.value) longest_ms = parse_prefix(*one.value, longest_ms);
   }
   co_return longest_ms * 1ms;
 }
@@ -125,15 +120,13 @@ Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) 
   co_return co_await abort_orphan(context, key, state.open.front(), args.cluster.json);
 }
 
-std::function<int()> declare_txn_abort(OptionList& options) {
-  const auto args = std::make_shared<TxnAbortArgs>();
-  options.cluster(args->cluster);
-  options.single_argument("subject", args->target);
-  return [args] { return run_client(*args, args->cluster, &abort_transaction); };
+void declare_txn_abort(OptionList& options, TxnAbortArgs& args) {
+  options.cluster(args.cluster);
+  options.single_argument("subject", args.target);
 }
 
 }  // namespace
 
-extern constinit const Command kTxnAbortCommand{"txn abort", kTxnAbortPage, &declare_txn_abort};
+extern constinit const Command kTxnAbortCommand{"txn abort", kTxnAbortPage, &with_cluster<declare_txn_abort, abort_transaction>};
 
 }  // namespace weir::cli

@@ -1,18 +1,15 @@
 // weir txn describe.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/group_command.h"
-#include "weir/command/output.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using client::TransactionDescription;
-using command::printable;
 
 namespace {
 
@@ -34,7 +31,7 @@ struct TxnDescribeArgs {
 
 void print_transaction(const TransactionDescription& one, TimestampMs now) {
   fmt::print("transactional id {}\nstate {}\nproducer {}, epoch {}\ntimeout {}\ncoordinator {}\n", printable(one.id), one.state,
-             one.producer.id, one.producer.epoch, command::duration_text(one.timeout), one.coordinator.text());
+             one.producer.id, one.producer.epoch, duration_text(one.timeout), one.coordinator.text());
   if (one.started != kNoTimestamp) fmt::print("open since {}\n", since_text(one.started, now));
   if (!one.partitions.empty()) fmt::print("partitions {}\n", printable(command::partitions_text(one.partitions)));
 }
@@ -65,15 +62,14 @@ Task<Result<void>> describe_transactions(ClientContext& context, TxnDescribeArgs
   co_return Result<void>();
 }
 
-std::function<int()> declare_txn_describe(OptionList& options) {
-  const auto args = std::make_shared<TxnDescribeArgs>();
-  options.cluster(args->cluster);
-  options.texts("ids", args->ids).required();
-  return [args] { return run_client(*args, args->cluster, &describe_transactions); };
+void declare_txn_describe(OptionList& options, TxnDescribeArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("ids", args.ids).required();
 }
 
 }  // namespace
 
-extern constinit const Command kTxnDescribeCommand{"txn describe", kTxnDescribePage, &declare_txn_describe};
+extern constinit const Command kTxnDescribeCommand{"txn describe", kTxnDescribePage,
+                                                   &with_cluster<declare_txn_describe, describe_transactions>};
 
 }  // namespace weir::cli

@@ -1,21 +1,15 @@
 // weir txn diagnose.
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
 using client::PartitionKey;
 using client::TransactionDescription;
-using command::duration_text;
-using command::printable;
-using command::Table;
 
 namespace {
 
@@ -139,15 +133,14 @@ Task<Result<void>> explain_wait(ClientContext& context, TxnDiagnoseArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_txn_diagnose(OptionList& options) {
-  const auto args = std::make_shared<TxnDiagnoseArgs>();
-  options.cluster(args->cluster);
-  options.single_argument("subject", args->target);
-  return [args] { return run_client(*args, args->cluster, &explain_wait); };
+void declare_txn_diagnose(OptionList& options, TxnDiagnoseArgs& args) {
+  options.cluster(args.cluster);
+  options.single_argument("subject", args.target);
 }
 
 }  // namespace
 
-extern constinit const Command kTxnDiagnoseCommand{"txn diagnose", kTxnDiagnosePage, &declare_txn_diagnose, "why"};
+extern constinit const Command kTxnDiagnoseCommand{"txn diagnose", kTxnDiagnosePage,
+                                                   &with_cluster<declare_txn_diagnose, explain_wait>, "why"};
 
 }  // namespace weir::cli

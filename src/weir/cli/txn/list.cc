@@ -4,15 +4,8 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/txn/target.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
-#include "weir/command/text_width.h"
 
 namespace weir::cli {
-
-using command::printable;
-using command::Table;
-
 namespace {
 
 constexpr std::string_view kTxnListPage = R"(weir txn list: list the transactional IDs of a cluster
@@ -52,15 +45,13 @@ Task<Result<void>> list_transactions(ClientContext& context, TxnListArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_txn_list(OptionList& options) {
-  const auto args = std::make_shared<TxnListArgs>();
-  options.cluster(args->cluster);
-  options.flag("--open", args->open);
-  return [args] { return run_client(*args, args->cluster, &list_transactions); };
+void declare_txn_list(OptionList& options, TxnListArgs& args) {
+  options.cluster(args.cluster);
+  options.flag("--open", args.open);
 }
 
 }  // namespace
 
-extern constinit const Command kTxnListCommand{"txn list", kTxnListPage, &declare_txn_list};
+extern constinit const Command kTxnListCommand{"txn list", kTxnListPage, &with_cluster<declare_txn_list, list_transactions>};
 
 }  // namespace weir::cli

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/base/text.h"
-#include "weir/command/amounts.h"
-#include "weir/command/when.h"
+#include "weir/cli/any_command.h"
 #include "weir/command/words.h"
 
 namespace weir::cli {
@@ -12,7 +12,6 @@ namespace weir::cli {
 using client::PartitionKey;
 using client::TransactionDescription;
 using command::ClientContext;
-using runtime::Task;
 
 namespace {
 
@@ -81,7 +80,7 @@ Task<Result<PartitionTxnState>> fetch_txn_state(ClientContext& context, Partitio
 }
 
 std::string since_text(TimestampMs when, TimestampMs now) {
-  return fmt::format("{} ({} ago)", command::iso_text(when), command::duration_text(std::max<int64_t>(0, now - when) * 1ms));
+  return fmt::format("{} ({} ago)", iso_text(when), duration_text(std::max<int64_t>(0, now - when) * 1ms));
 }
 
 }  // namespace weir::cli

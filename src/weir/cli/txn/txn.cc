@@ -1,10 +1,7 @@
 // weir txn: the parent of the transaction commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kTxnPage = R"(weir txn: manage transactions

@@ -4,20 +4,18 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/cli/user/librdkafka_file.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/amounts.h"
 #include "weir/command/client_file.h"
 #include "weir/command/data_dir.h"
-#include "weir/command/output.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kUserAddPage =
@@ -70,8 +68,7 @@ void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
     fmt::print(stderr, "weir: any delegation tokens of {} remain valid; {}\n", args.name, kExpireHint);
   } else if (left.value_or(0) > 0) {
     fmt::print(stderr, "weir: {} of {} {} valid after the password change; use --expire-tokens to expire {}\n",
-               command::counted(*left, "delegation token"), args.name, *left == 1 ? "remains" : "remain",
-               *left == 1 ? "it" : "them");
+               counted(*left, "delegation token"), args.name, *left == 1 ? "remains" : "remain", *left == 1 ? "it" : "them");
   }
 }
 
@@ -195,21 +192,19 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_user_add(OptionList& options) {
-  const auto args = std::make_shared<UserAddArgs>();
-  options.single_argument("name", args->name);
-  options.text("--password-file", args->password_file);
-  options.texts("--read", args->reads);
-  options.texts("--write", args->writes);
-  options.texts("--group", args->groups);
-  options.one_of("--format", args->format, {"java", std::string(kLibrdkafkaFormat)});
-  options.flag("--expire-tokens,--end-tokens", args->expire_tokens);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &add_user); };
+void declare_user_add(OptionList& options, UserAddArgs& args) {
+  options.single_argument("name", args.name);
+  options.text("--password-file", args.password_file);
+  options.texts("--read", args.reads);
+  options.texts("--write", args.writes);
+  options.texts("--group", args.groups);
+  options.one_of("--format", args.format, {"java", std::string(kLibrdkafkaFormat)});
+  options.flag("--expire-tokens,--end-tokens", args.expire_tokens);
+  options.cluster(args.cluster);
 }
 
 }  // namespace
 
-extern constinit const Command kUserAddCommand{"user add", kUserAddPage, &declare_user_add};
+extern constinit const Command kUserAddCommand{"user add", kUserAddPage, &with_cluster<declare_user_add, add_user>};
 
 }  // namespace weir::cli

@@ -5,11 +5,8 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
-#include "weir/command/table.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kUserListPage = R"(weir user list: list the users that have a password
@@ -38,14 +35,10 @@ Task<Result<void>> list_users(ClientContext& context, ClusterArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_user_list(OptionList& options) {
-  const auto args = std::make_shared<ClusterArgs>();
-  options.cluster(*args);
-  return [args] { return run_client(*args, *args, &list_users); };
-}
+void declare_user_list(OptionList& options, ClusterArgs& args) { options.cluster(args); }
 
 }  // namespace
 
-extern constinit const Command kUserListCommand{"user list", kUserListPage, &declare_user_list};
+extern constinit const Command kUserListCommand{"user list", kUserListPage, &with_cluster<declare_user_list, list_users>};
 
 }  // namespace weir::cli

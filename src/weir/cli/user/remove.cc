@@ -6,10 +6,8 @@
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/output.h"
 
 namespace weir::cli {
-
 namespace {
 
 constexpr std::string_view kUserRemovePage = R"(weir user remove: delete a user's credentials
@@ -46,15 +44,14 @@ Task<Result<void>> remove_user(ClientContext& context, UserRemoveArgs args) {
   co_return Result<void>();
 }
 
-std::function<int()> declare_user_remove(OptionList& options) {
-  const auto args = std::make_shared<UserRemoveArgs>();
-  options.single_argument("name", args->name);
-  options.cluster(args->cluster);
-  return [args] { return run_client(*args, args->cluster, &remove_user); };
+void declare_user_remove(OptionList& options, UserRemoveArgs& args) {
+  options.single_argument("name", args.name);
+  options.cluster(args.cluster);
 }
 
 }  // namespace
 
-extern constinit const Command kUserRemoveCommand{"user remove", kUserRemovePage, &declare_user_remove};
+extern constinit const Command kUserRemoveCommand{"user remove", kUserRemovePage,
+                                                  &with_cluster<declare_user_remove, remove_user>};
 
 }  // namespace weir::cli

@@ -1,10 +1,7 @@
 // weir user: the parent of the user commands.
-#include "weir/command/command.h"
+#include "weir/cli/any_command.h"
 
 namespace weir::cli {
-
-using command::Command;
-
 namespace {
 
 constexpr std::string_view kUserPage = R"(weir user: manage the users of a Weir or Kafka cluster

@@ -6,8 +6,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 VoterFile::VoterFile(NodeContext& context, raft::Quorum& quorum)
     : context_(context), quorum_(quorum), path_(context.options.logs.dirs.front() + "/weir-voter") {}
 
