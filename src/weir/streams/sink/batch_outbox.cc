@@ -69,7 +69,9 @@ void BatchOutbox::begin(uint64_t epoch, TimestampMs now) {
     erase_batch(one.number);
     if (one.next_offset >= Offset(0)) update_safe_offset(one.partition, one.next_offset);
   }
-  is_writer_behind_ = std::ranges::any_of(ready_, [](const auto& one) { return one.second.size() >= kReadyBatchesMax; });
+  const bool has_small_batches = writer_ && bytes_in_flight_ < batches_.size() * writer_->batch_bytes / 4;
+  is_writer_behind_ =
+      has_small_batches && std::ranges::any_of(ready_, [](const auto& one) { return one.second.size() >= kReadyBatchesMax; });
   if (!next_writer_) return;
   writer_ = std::exchange(next_writer_, std::nullopt);
   sequences_.assign(writer_->ends.size(), 0);
@@ -188,8 +190,8 @@ void BatchOutbox::finish(PartitionIndex partition) {
   if (!has_keys()) ++round_robin_;
 }
 
-// Moves some waiting records into batches, continuing at cursor_.
-void BatchOutbox::drain_waiting() {
+bool BatchOutbox::drain_step() {
+  if (!writer_ || waiting_.size() == 0 || !has_room()) return false;
   std::vector<std::pair<std::string, std::string>> taken;
   size_t bytes = 0;
   waiting_.scan(cursor_, [&](std::string_view key, std::string_view row) {
@@ -201,20 +203,18 @@ void BatchOutbox::drain_waiting() {
   for (auto& [key, row] : taken) {
     if (!has_room()) {
       cursor_ = key;
-      return;
+      return true;
     }
     const PendingRow decoded = read_pending_row(row);
     waiting_.erase(key);
     append_record(record_key_of(key), decoded.value, decoded.time);
   }
   if (!taken.empty()) cursor_ = taken.back().first;
+  return true;
 }
 
 bool BatchOutbox::prepare_step() {
-  if (writer_ && waiting_.size() > 0 && has_room()) {
-    drain_waiting();
-    return true;
-  }
+  if (drain_step()) return true;
   store_new_batches();
   waiting_records_ = waiting_.size();
   return false;

@@ -38,7 +38,7 @@ class BatchOutbox final : public Outbox {
   // Batches beyond this size count as backlog, so that the job pauses before its records take the detour through `waiting`.
   static constexpr size_t kBacklogBytes = 8 << 20;
   // The writer sends one batch of a partition per round trip, which can take longer than an epoch. While a partition has this
-  // many to send, new records wait, and later form larger batches.
+  // many small ones to send, new records wait, and later form larger batches.
   static constexpr size_t kReadyBatchesMax = 16;
 
   explicit BatchOutbox(OutboxRecords records, const std::string& table_prefix = {});
@@ -46,6 +46,8 @@ class BatchOutbox final : public Outbox {
   void begin(uint64_t epoch, TimestampMs now) override;
   void add(std::string_view key, std::optional<std::string_view> value) override;
   bool prepare_step() override;
+  // Moves some waiting records into batches, and returns false if none can be moved. A worker may call it, like add().
+  bool drain_step();
   std::vector<Table*> tables() override { return {&waiting_, &batches_, &metadata_}; }
   std::vector<Table*> spillable_tables() override { return {&waiting_}; }
   Table& notes() override { return metadata_; }
@@ -106,7 +108,6 @@ class BatchOutbox final : public Outbox {
   void append_record(std::string_view key, std::optional<std::string_view> value, TimestampMs when);
   void append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value, std::span<const record::Header> headers,
                        TimestampMs when);
-  void drain_waiting();
   void finish(PartitionIndex partition);
   // Gives the batch its producer and its sequence numbers.
   void add_new_batch(PartitionIndex partition, Bytes batch);

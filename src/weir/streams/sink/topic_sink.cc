@@ -289,11 +289,14 @@ Step TopicSink::finish_epoch(const Frontier& at) {
       stage_ = Stage::kGraph;
       return Step::kMoreOutput;
     case Stage::kGraph:
+      // Without a key, no record replaces a waiting one. New records need not wait once those have left.
+      if (!definition_.key && batch_outbox_ != nullptr && batch_outbox_->drain_step()) return Step::kMoreOutput;
       if (finish_graph_epoch(at) == Step::kMoreOutput || is_memory_denied()) return Step::kMoreOutput;
       stage_ = Stage::kKeys;
       [[fallthrough]];
     case Stage::kKeys:
       if (emit_keyed_changes() == Step::kMoreOutput) return Step::kMoreOutput;
+      if (batch_outbox_ != nullptr && batch_outbox_->drain_step()) return Step::kMoreOutput;
       stage_ = Stage::kStaleKeys;
       return Step::kMoreOutput;
     case Stage::kStaleKeys:
