@@ -47,9 +47,13 @@ class ThreadsTest(NodeTest):
 
         counts = Counter(bid["auction"] for bid in bids)
         self.assertEqual(node.query("SELECT count(*), sum(bids) FROM pairs"), [f"{BIDS}|{sum(n * n for n in counts.values())}"])
-        self.eventually(lambda: {value["auction"]: value["bids"] for _, value in node.sink_records("totals_out")} == counts, True)
+
+        def rows(topic):
+            return [json.loads(value) for _, value in node.sink_records(topic)]
+
+        self.eventually(lambda: {row["auction"]: row["bids"] for row in rows("totals_out")} == counts, True)
         cheap = [bid["n"] for bid in bids if bid["price"] < 100]
-        self.eventually(lambda: [value["n"] for _, value in node.sink_records("bids_out")] == cheap, True)
+        self.eventually(lambda: [row["n"] for row in rows("bids_out")] == cheap, True)
 
     def test_views_and_sinks_do_not_depend_on_the_number_of_threads(self):
         """Property: each record counts once, and a sink writes in order. Fails if overlapping stages lose or reorder changes."""

@@ -197,10 +197,15 @@ TEST(JobWorkers, lent_rows_are_complete_for_readers_and_for_the_log) {
 // Property: a partition without records does not delay the backlog of another. Fails if a fetch waits for records of the empty
 // partition while the fetched records of the other are used up, which takes 500 ms of simulated time.
 TEST(JobWorkers, an_empty_partition_does_not_stall_a_backfill) {
-  constexpr size_t kBatches = 100;
-  BackfillJob job(2, kBatches);
-  job.start();
-  EXPECT_TRUE(job.at.wait([&] { return job.at.status().records == kBatches * BackfillJob::kBatchRecords; }, 450ms));
+  const auto backfill_time = [](size_t partitions) {
+    constexpr size_t kBatches = 100;
+    BackfillJob job(partitions, kBatches);
+    job.start();
+    const MonoTime began = job.at.machine.executor().now();
+    EXPECT_TRUE(job.at.wait([&] { return job.at.status().records == kBatches * BackfillJob::kBatchRecords; }));
+    return (job.at.machine.executor().now() - began) / 1ms;
+  };
+  EXPECT_LT(backfill_time(2), backfill_time(1) + 250);
 }
 
 }  // namespace
