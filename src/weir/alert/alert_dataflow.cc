@@ -180,7 +180,7 @@ void AlertDataflow::on_restored() {
 void AlertDataflow::update_progress(bool is_held) {
   TimestampUs due = std::min(rows_.first_deferred_tick().value_or(kNever), cut_rows_.next_tick().value_or(kNever));
   if (!view_rows_.is_empty() && until_ != streams::kNoTime) due = std::min(due, tick_of(until_));
-  progress_.waiting_rows = rows_.table().size() + view_rows_.table().size() + static_cast<uint64_t>(cut_rows_.rows());
+  progress_.waiting_rows = rows_.deferred_rows() + view_rows_.table().size() + static_cast<uint64_t>(cut_rows_.rows());
   progress_.waits_until = due == kNever || is_held ? 0 : due;
   if (progress_.waiting_rows == 0) progress_.waits_until = graph_.next_event_timer().value_or(0);
   progress_.is_held = is_held;
@@ -251,7 +251,7 @@ void AlertDataflow::set_input_times(TimestampUs now) {
 
 void AlertDataflow::hold_epoch(const Frontier& at) {
   rows_.begin(until_, until_, at.now);
-  rows_.end();
+  rows_.end(0);
   view_rows_.end();
   if (notifier_.needs_review(at.now)) notifier_.review_silences(until_, at.now);
   outbox_.mark_stored();
@@ -292,7 +292,8 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
     case Stage::kKeys: apply_key_changes(at); return Step::kMoreOutput;
     case Stage::kTimers: fire_due_timers(at); return Step::kMoreOutput;
   }
-  rows_.end();
+  // The first tick takes the loads of tables from the table of deferred rows.
+  rows_.end(tick_ == streams::kNoTime ? 0 : kept_bytes_max_);
   view_rows_.end();
   if (follows_wall_clock() && tick_ != streams::kNoTime) inheritance_.end_replay(until_);
   if (until_ >= inheritance_.replay_end() && !periods_.is_known()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));

@@ -94,7 +94,9 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void publish(const streams::Frontier& at) override { update_progress(at.is_held); }
   std::vector<streams::Table*> tables() override;
   std::vector<streams::Table*> spillable_tables() override { return {&rows_.table(), &view_rows_.table(), &cut_rows_.table()}; }
+  void limit_buffers(size_t bytes) override { kept_bytes_max_ = bytes / 2; }
   void limit_epoch(size_t bytes) override;
+  void before_store() override { rows_.store(); }
   const streams::BufferedInput* buffered_input() const override { return this; }
   void visit_buffered(size_t input, Visit visit) const override {
     rows_.visit(input, visit);
@@ -104,7 +106,9 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void on_restored() override;
   std::vector<streams::Table*> result_tables() override;
   void publish_replicated(uint64_t epoch) override { firings_.mark_changed(); }
-  size_t pending_bytes() const override { return graph_.pending_bytes() + evidence_.pending_bytes() + ahead_bytes_; }
+  size_t pending_bytes() const override {
+    return graph_.pending_bytes() + rows_.kept_bytes() + evidence_.pending_bytes() + ahead_bytes_;
+  }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   bool has_unsynced_output() const override { return outbox_.has_uncommitted(); }
@@ -202,6 +206,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   size_t ahead_bytes_ = 0;
   size_t ahead_bytes_max_ = kAheadBytesMax;  // including the evidence
   bool is_running_ahead_ = false;
+  size_t kept_bytes_max_ = 0;  // see TickRows::end(). Only a job calls before_store()
 
   Stage stage_ = Stage::kBegin;
   std::optional<TickRows::Chunk> chunk_;       // the input that the plan has not finished

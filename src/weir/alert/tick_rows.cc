@@ -5,8 +5,10 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 #include "weir/streams/decode/change_event.h"
 #include "weir/streams/late/origin.h"
+#include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/source/partition_watermark.h"
 
@@ -26,6 +28,8 @@ constexpr char kTransientRow = 'q';
 // Ends the key of a row that its origin precedes.
 constexpr char kWithOrigin = 'o';
 constexpr size_t kEarlyRowsScannedMax = 4096;  // per step
+// store() is one step, which must not delay the shard for long.
+constexpr size_t kKeptRowsMax = 131'072;
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
 
 int64_t deferred_weight(std::string_view key) {
@@ -79,7 +83,9 @@ void TickRows::add(size_t input, const Batch& rows, bool is_deferred) {
 
 void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
   until_ = until;
-  for (uint32_t batch = 0; batch < batches_.size(); ++batch) {
+  for (const RowPosition& row : std::exchange(later_, {})) place(row);
+  std::vector<RowPosition> deferred;
+  for (auto batch = static_cast<uint32_t>(kept_batches_); batch < batches_.size(); ++batch) {
     const Chunk& chunk = batches_[batch];
     const columnar::Column& times = *chunk.rows.columns[time_column(sources_[chunk.input])];
     const columnar::Column& stamps = *chunk.rows.columns[hidden_column(sources_[chunk.input], HiddenColumn::kTimestamp)];
@@ -95,15 +101,16 @@ void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
       if (has_lead) time = std::max(streams::shifted_time(time, -lead_us->second), std::min(time, start_.value_or(done)));
       time = std::max(time, done);
       if (has_lead || !sources_[chunk.input].key.empty()) time = ordered_time(chunk, row, time);
-      if (time < until && !is_deferred_[batch]) {
-        due_.push_back({tick_of(time), batch, row});
-      } else {
-        defer(chunk, row, time);
-      }
+      is_deferred_[batch - kept_batches_] ? deferred.push_back({time, batch, row}) : place({time, batch, row});
     }
   }
+  defer(deferred);
   std::ranges::sort(due_, {},
-                    [](const RowPosition& position) { return std::tuple(position.tick, position.batch, position.row); });
+                    [](const RowPosition& position) { return std::tuple(position.time, position.batch, position.row); });
+}
+
+void TickRows::place(RowPosition row) {
+  row.time < until_ ? due_.push_back({tick_of(row.time), row.batch, row.row}) : later_.push_back(row);
 }
 
 TimestampUs TickRows::ordered_time(const Chunk& from, uint32_t row, TimestampUs time) {
@@ -120,10 +127,11 @@ TimestampUs TickRows::ordered_time(const Chunk& from, uint32_t row, TimestampUs 
   return latest;
 }
 
-void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
+void TickRows::append_deferred_key(std::string& key, const RowPosition& position) const {
+  const Chunk& from = batches_[position.batch];
+  const uint32_t row = position.row;
   const streams::SourceDefinition& source = sources_[from.input];
-  std::string key;
-  append_time(key, time);
+  append_time(key, position.time);
   key += static_cast<char>(from.input);
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kPartition)]->get<int32_t>(row));
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kOffset)]->get<int64_t>(row));
@@ -131,27 +139,42 @@ void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
   if (weight < 0) key += weight == streams::kTruncateWeight && !source.key.empty() ? kTruncation : kRetraction;
   if (weight == streams::kPartialRowWeight && source.time_column) key += kPartialRow;
   if (weight == streams::kTransientRowWeight && source.time_column) key += kTransientRow;
+  if (from.rows.origin(row)) key += kWithOrigin;
+}
+
+void TickRows::defer(std::span<const RowPosition> rows) {
+  constexpr size_t kPrefetchedRows = 128;
+  streams::KeyList keys;
   std::string bytes;
-  if (const columnar::RowOrigin origin = from.rows.origin(row)) {
-    key += kWithOrigin;
-    streams::append_sized(bytes, *origin);
+  for (; !rows.empty(); rows = rows.subspan(keys.size())) {
+    keys.clear();
+    for (const RowPosition& row : rows.first(std::min(rows.size(), kPrefetchedRows))) {
+      append_deferred_key(keys.next(), row);
+      keys.keep();
+    }
+    deferred_.prefetch(keys.views());
+    for (size_t i = 0; i < keys.size(); ++i) {
+      const Batch& batch = batches_[rows[i].batch].rows;
+      bytes.clear();
+      if (const columnar::RowOrigin origin = batch.origin(rows[i].row)) streams::append_sized(bytes, *origin);
+      columnar::append_row(bytes, batch, rows[i].row);
+      deferred_.put(keys[i], bytes);
+    }
   }
-  columnar::append_row(bytes, from.rows, row);
-  deferred_.put(key, bytes);
 }
 
 std::optional<TimestampUs> TickRows::first_deferred_tick() const {
-  std::optional<TimestampUs> tick;
+  TimestampUs first = later_.empty() ? INT64_MAX : std::ranges::min(later_, {}, &RowPosition::time).time;
   deferred_.scan({}, [&](std::string_view key, std::string_view) {
-    if (const TimestampUs time = time_of(key); time != streams::kNoTime && time < INT64_MAX - kTickUs) tick = tick_of(time);
+    first = std::min(first, time_of(key));
     return false;
   });
-  return tick;
+  return first != streams::kNoTime && first < INT64_MAX - kTickUs ? std::optional(tick_of(first)) : std::nullopt;
 }
 
 std::optional<TimestampUs> TickRows::next() const {
   std::optional<TimestampUs> tick;
-  if (taken_ < due_.size()) tick = due_[taken_].tick;
+  if (taken_ < due_.size()) tick = due_[taken_].time;
   deferred_.scan({}, [&](std::string_view key, std::string_view) {
     const TimestampUs time = time_of(key);
     if (time < until_) tick = std::min(tick.value_or(INT64_MAX), tick_of(time));
@@ -163,10 +186,10 @@ std::optional<TimestampUs> TickRows::next() const {
 std::optional<TickRows::Chunk> TickRows::take(TimestampUs tick) {
   // The rows of earlier epochs come first, because the last record of a key wins.
   if (std::optional<Chunk> earlier = take_deferred(tick)) return earlier;
-  if (taken_ == due_.size() || due_[taken_].tick != tick) return std::nullopt;
+  if (taken_ == due_.size() || due_[taken_].time != tick) return std::nullopt;
   const uint32_t batch = due_[taken_].batch;
   std::vector<uint32_t> rows;
-  for (; taken_ < due_.size() && due_[taken_].tick == tick && due_[taken_].batch == batch; ++taken_)
+  for (; taken_ < due_.size() && due_[taken_].time == tick && due_[taken_].batch == batch; ++taken_)
     rows.push_back(due_[taken_].row);
   return Chunk{batches_[batch].input, pick(batches_[batch].rows, rows)};
 }
@@ -216,17 +239,37 @@ std::optional<TickRows::Chunk> TickRows::take_early(Range& range) {
   return Chunk{range.input, builder.finish()};
 }
 
-void TickRows::end() {
+void TickRows::end(size_t bytes_max) {
   WEIR_ASSERT(taken_ == due_.size(), taken_, due_.size());
-  batches_.clear();
   is_deferred_.clear();
   due_.clear();
   taken_ = 0;
+  std::vector<Chunk> kept;
+  kept_bytes_ = later_.size() * sizeof(RowPosition);
+  std::optional<uint32_t> last;
+  for (RowPosition& row : later_) {
+    if (std::exchange(last, row.batch) != row.batch)
+      kept_bytes_ += streams::memory_bytes(kept.emplace_back(std::move(batches_[row.batch])).rows);
+    row.batch = static_cast<uint32_t>(kept.size() - 1);
+  }
+  batches_ = std::move(kept);
+  kept_batches_ = batches_.size();
+  if (kept_bytes_ > bytes_max || later_.size() > kKeptRowsMax) store();
+}
+
+void TickRows::store() {
+  WEIR_ASSERT(kept_batches_ == batches_.size(), kept_batches_, batches_.size());
+  defer(std::exchange(later_, {}));
+  batches_.clear();
+  kept_batches_ = kept_bytes_ = 0;
 }
 
 void TickRows::visit(size_t input, streams::BufferedInput::Visit visit) const {
-  for (const Chunk& chunk : batches_) {
-    if (chunk.input == input) visit(chunk.rows);
+  for (size_t batch = 0; batch < batches_.size(); ++batch) {
+    if (batches_[batch].input != input) continue;
+    std::vector<uint32_t> later;
+    for (const RowPosition& row : std::ranges::equal_range(later_, batch, {}, &RowPosition::batch)) later.push_back(row.row);
+    visit(batch < kept_batches_ ? pick(batches_[batch].rows, later) : batches_[batch].rows);
   }
   columnar::BatchBuilder rows(sources_[input].schema);
   deferred_.scan_all([&](std::string_view key, std::string_view row) {

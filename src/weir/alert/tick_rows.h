@@ -3,7 +3,8 @@
 // Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
-// - Rows that event time has already passed in their own epoch never enter the table, so catching up is as fast as for a view.
+// - Rows that event time passes before the next store() never enter the table, so catching up is about as fast as for a view.
+// - The rows in the table have arrived before those in memory.
 // - A row that arrives after its tick joins the next one.
 // - A row whose event time is too far ahead to advance the watermark uses its record's timestamp, or the wall clock if that is
 // earlier.
@@ -12,6 +13,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -53,7 +55,11 @@ class TickRows {
   };
   // Returns a chunk of `range` ahead of its tick, and advances the range. The chunk may be empty; nullopt ends the range.
   std::optional<Chunk> take_early(Range& range);
-  void end();
+  // Keeps the rows that are not due in memory, up to `bytes_max`, and otherwise calls store().
+  void end(size_t bytes_max);
+  // Moves them to the table.
+  void store();
+  size_t kept_bytes() const { return kept_bytes_; }
   void visit(size_t input, streams::BufferedInput::Visit visit) const;
 
   // The column that holds a source's event time.
@@ -61,27 +67,32 @@ class TickRows {
   static size_t hidden_column(const streams::SourceDefinition& source, streams::HiddenColumn column);
   // Whether an origin precedes the row with this key in table().
   static bool has_origin(std::string_view key);
-  size_t deferred_rows() const { return deferred_.size(); }
-  // The tick of the earliest row in the table.
+  size_t deferred_rows() const { return deferred_.size() + later_.size(); }
+  // The tick of the earliest of those.
   std::optional<TimestampUs> first_deferred_tick() const;
   streams::Table& table() { return deferred_; }
 
  private:
   struct RowPosition {
-    TimestampUs tick;
+    TimestampUs time;  // in due_, its tick
     uint32_t batch;
     uint32_t row;
   };
+  void place(RowPosition row);
   // Returns `time`, or the time of an earlier record of the partition if that is later.
   TimestampUs ordered_time(const Chunk& from, uint32_t row, TimestampUs time);
-  void defer(const Chunk& from, uint32_t row, TimestampUs time);
+  void defer(std::span<const RowPosition> rows);
+  void append_deferred_key(std::string& key, const RowPosition& row) const;
   std::optional<Chunk> take_deferred(TimestampUs tick);
 
   std::vector<streams::SourceDefinition> sources_;
-  std::vector<Chunk> batches_;    // the batches added in this epoch
-  std::vector<RowPosition> due_;  // the rows of batches_ that are due, sorted by tick
+  std::vector<Chunk> batches_;  // those of earlier epochs that have later_ rows, then those added in this epoch
+  size_t kept_batches_ = 0;
+  size_t kept_bytes_ = 0;
+  std::vector<RowPosition> later_;  // the rows of batches_ that are not due, in their order
+  std::vector<RowPosition> due_;    // the rows of batches_ that are due, sorted by tick
   size_t taken_ = 0;
-  std::vector<bool> is_deferred_;  // by batch
+  std::vector<bool> is_deferred_;  // for each batch added in this epoch
   std::optional<TimestampUs> start_;
   std::map<size_t, int64_t> leads_us_;
   std::map<std::pair<size_t, int32_t>, TimestampUs> latest_;  // for ordered_time(), by input and partition

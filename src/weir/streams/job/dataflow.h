@@ -71,6 +71,8 @@ class Dataflow : public MemoryConsumer, public ReplicatedResult {
   // All state that the epoch log stores. After a restart the tables are filled, then on_restored() is called.
   std::vector<Table*> tables() override = 0;
   virtual void on_restored() {}
+  // Called between two epochs, before the tables are stored. Puts state into them that has stayed outside so far.
+  virtual void before_store() {}
 
   // Called before the first epoch if reading continues at `position` because of a gap. Its offsets may have been read before.
   virtual void on_repositioned(const Position& position) {}

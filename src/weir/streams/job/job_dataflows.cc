@@ -137,6 +137,12 @@ void JobDataflows::publish(const Frontier& at, bool is_catching_up) {
   snapshots_->publish();
 }
 
+void JobDataflows::before_store() {
+  for (const Member& member : members_) {
+    if (!member.stopped) member.memory->uninterruptible_step([&] { member.dataflow->before_store(); });
+  }
+}
+
 void JobDataflows::on_durable(uint64_t epoch) {
   for (const Member& member : members_) {
     if (!member.stopped) member.memory->uninterruptible_step([&] { member.dataflow->on_durable(epoch); });

@@ -94,6 +94,7 @@ class JobDataflows {
   runtime::Task<std::vector<TakenChanges>> take_large_changes();
   // The number of changed rows that the shard would have to encode for views that are being read.
   size_t changes_of_read_views() const;
+  void before_store();
   void on_durable(uint64_t epoch);
   // Moves rows to disk if memory is short. Call it at the end of an epoch.
   runtime::Task<void> spill();

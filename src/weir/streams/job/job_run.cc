@@ -78,6 +78,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
     running = co_await run_epoch(stop);
   }
   co_await dataflows.end_loans();
+  if (!dataflows.is_abandoned()) dataflows.before_store();
   // The next owner must neither miss rows that readers have seen, nor repeat output that was acknowledged.
   if (running && !options.dir.empty() && !log.has_prepared() && !dataflows.is_abandoned() && !has_unstored_start &&
       (has_deferred_store || has_changes()))
@@ -386,6 +387,7 @@ EpochHeader Job::State::epoch_header() const {
 }
 
 Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runtime::StopToken stop) {
+  dataflows.before_store();
   std::vector<TakenChanges> changes;
   if (!options.dir.empty()) changes = co_await dataflows.take_large_changes();
   if (dataflows.has_read_failure()) co_return Result<void>();
