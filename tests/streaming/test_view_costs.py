@@ -11,6 +11,7 @@ ROWS = 20_000
 ROWS_PER_INSERT = 2000
 TREE_BYTES_MIN = 16 * ROWS
 NOTE_BYTES = 200
+FIGURES = ("rows_in", "rows_out", "state_rows", "memory_bytes", "spilled_bytes")
 TABLE = "CREATE TABLE visits (k int, n int)"
 VIEW = f"MATERIALIZED VIEW totals AS SELECT k, sum(n) AS n, lpad(k::text, {NOTE_BYTES}) AS note FROM visits GROUP BY k"
 
@@ -24,6 +25,7 @@ class ViewCostTest(NodeTest):
         keys = [f"generate_series({first}, {first + ROWS_PER_INSERT - 1}) AS k" for first in range(0, ROWS, ROWS_PER_INSERT)]
         inserts = [f"INSERT INTO visits SELECT k, 1 FROM {series}" for series in keys]
         self.node.query(TABLE, *inserts, "CREATE " + VIEW, "REFRESH MATERIALIZED VIEW totals")
+        self.eventually(lambda: self.step("totals", "materialized view")["state_rows"], ROWS)  # statistics may lag
 
     def connect(self):
         session = Connection(self.node.port + 3, "me", "weir")
@@ -32,7 +34,8 @@ class ViewCostTest(NodeTest):
 
     def step(self, name, operation):
         """The statistics of the first step of an object whose description has `operation`."""
-        return next(row for row in self.node.sql(f"SHOW STATISTICS FOR {name}")["rows"] if operation in row["operation"])
+        rows = self.node.sql(f"SHOW STATISTICS FOR {name}")["rows"]
+        return next(dict(zip(FIGURES, row[3:8], strict=True)) for row in rows if operation in row[2])
 
     def memory(self, name):
         return next(entry["memory_bytes"] for entry in self.node.request("/views?flow=true")["objects"] if entry["name"] == name)
@@ -40,7 +43,7 @@ class ViewCostTest(NodeTest):
 
 class Lookups(ViewCostTest):
     def test_lookups_sort_the_keys_only_when_they_are_many(self):
-        """Fails if a first lookup builds the tree of the keys, if many never do, or if the memory of that tree is not reported."""
+        """Fails if a first lookup builds the tree of the keys, if many never do, or if its memory is not reported."""
         self.node = self.new_node()
         listener = Listener(self.node)
         self.node.start()
@@ -121,7 +124,7 @@ class Copies(ViewCostTest):
         self.node.query(f"INSERT INTO visits VALUES {rows}", *(f"REFRESH MATERIALIZED VIEW {view}" for view in views))
 
     def test_a_copy_has_only_the_needed_rows(self):
-        """Property: the reader has the rows of its query after changes, a crash, edits and REVERT.
+        """Property: the reader has the rows of its query after changes, a crash, and edits of itself and of the view.
 
         Fails if the copy has rows that the condition rejects, or lacks those that enter it or for which it fails.
         """
@@ -131,7 +134,7 @@ class Copies(ViewCostTest):
         self.add("(1, 9), (2, 19), (3, -1), (4, 2)", "busy")
         self.assertEqual(self.node.query("SELECT * FROM busy"), ["1|10", "2|20"])
         self.assertIn("division by zero", self.node.psql("SELECT * FROM busy").stderr)
-        self.assertLessEqual(self.step("busy", "totals")["state_rows"], 4)
+        self.eventually(lambda: 3 <= self.step("busy", "totals")["state_rows"] <= 4, True)
         self.node.restart()
         self.add("(1, -9), (3, 30)", "busy")
         self.assertEqual(self.node.psql("SELECT * FROM busy").stderr, "")
@@ -146,12 +149,12 @@ class Copies(ViewCostTest):
         self.assertEqual(self.node.query("SELECT * FROM busy"), ["3|30|3", "4|3|4", "5|5|5"])
 
     def test_a_copy_has_only_the_needed_columns_and_is_reported(self):
-        """Fails if the copy has the notes, if its readers report none of it or each reports all, or if a departure changes rows."""
+        """Fails if the copy has the notes, if its readers do not each report a share, or if a DROP changes its rows."""
         self.start()
         total = "CREATE MATERIALIZED VIEW total AS SELECT sum(n) FROM totals"
         self.node.query(f"{total}; CREATE MATERIALIZED VIEW longest AS SELECT max(length(note)) FROM totals")
         self.add("(1, 1)", "total")
-        self.assertAlmostEqual(self.memory("total") / (ROWS * NOTE_BYTES), 0.75, delta=0.25)
+        self.eventually(lambda: 0.5 < self.memory("total") / (ROWS * NOTE_BYTES) < 1, True)
         self.node.query("DROP MATERIALIZED VIEW longest")
         self.add("(1, 1)", "total")
         self.assertEqual(self.node.query("SELECT * FROM total"), [str(ROWS + 2)])
@@ -159,20 +162,37 @@ class Copies(ViewCostTest):
         self.node.restart()
         self.add("(1, 1)", "total")
         self.assertEqual(self.node.query("SELECT * FROM total"), [str(ROWS + 3)])
-        self.assertAlmostEqual(self.memory("total") / (ROWS * NOTE_BYTES), 0.3, delta=0.2)
+        self.eventually(lambda: 0.1 < self.memory("total") / (ROWS * NOTE_BYTES) < 0.5, True)
+
+    def test_a_reverted_reader_has_its_own_copy(self):
+        """Fails if the saved version gets the narrower copy of its successor, or if a split leaves the copy whole."""
+        self.node = self.start_node()
+        sums = "MATERIALIZED VIEW sums AS SELECT k, sum(n) AS n FROM visits GROUP BY k"
+        large = "MATERIALIZED VIEW large AS SELECT k, n FROM sums WHERE n > {}"
+        self.node.query(f"{TABLE}; CREATE {sums}; CREATE {large.format(95)}")
+        self.node.query("INSERT INTO visits SELECT k, k FROM generate_series(1, 98) AS k", "REFRESH MATERIALIZED VIEW large")
+        self.node.query("ALTER MATERIALIZED VIEW large PAUSE", "ALTER MATERIALIZED VIEW large RESUME")
+        self.add("(1, 98)", "large")
+        self.eventually(lambda: 4 <= self.step("large", "sums")["state_rows"] <= 5, True)
+        self.node.query("CREATE OR REPLACE " + large.format("95 AND n > 97"))
+        self.add("(2, 94), (97, -2)", "large")
+        self.assertEqual(self.node.query("SELECT k FROM large"), ["1", "98"])
+        self.node.query("ALTER MATERIALIZED VIEW large REVERT")
+        self.add("(96, -1)", "large")
+        self.assertEqual(self.node.query("SELECT k FROM large"), ["1", "2", "98"])
 
     def test_an_edit_from_now_on_repeats_no_rows(self):
         """Fails if the copy of a sink that appends omits rows, which a wider condition then takes for new ones."""
         self.node = self.start_node()
         self.node.query(TABLE, "CREATE MATERIALIZED VIEW log AS SELECT k, n FROM visits")
-        sink = "SINK large WITH (topic = 'large', on_change = 'keep_history') AS SELECT k FROM log WHERE n > {}"
+        sink = "SINK large AS SELECT k FROM log WHERE n > {} WITH (topic = 'large', on_change = 'keep_history')"
         self.add("(1, 1), (2, 2), (3, 30)", "log")
         self.node.query("CREATE " + sink.format(10))
-        self.eventually(lambda: self.node.sink_rows("large"), ['{"k": 3}'])
+        self.eventually(lambda: self.node.sink_records("large"), [(None, '{"k":3}')])
         self.node.query("CREATE OR REPLACE " + sink.format(0))
         self.add("(4, 4)", "log")
-        self.eventually(lambda: '{"k": 4}' in self.node.sink_rows("large"), True)
-        self.assertEqual(self.node.sink_rows("large"), ['{"k": 3}', '{"k": 4}'])
+        self.eventually(lambda: (None, '{"k":4}') in self.node.sink_records("large"), True)
+        self.assertCountEqual([value for _, value in self.node.sink_records("large")], ['{"k":3}', '{"k":4}'])
 
     def test_an_alert_reports_its_keys(self):
         """Fails if the memory of an alert is only that of its plan and its copy."""
