@@ -68,6 +68,7 @@ void ViewPublication::on_changed() {
 }
 
 size_t ViewPublication::entries_in_memory() const {
+  view_.take_back_rows();
   return view_.row_table().rows().index().size() + rows_.indexes().table().rows().index().size();
 }
 
