@@ -199,7 +199,8 @@ void TopicConsumer::skip_ahead(PartitionIndex partition) {
   const std::optional<Offset> at = consumer_.position(scan_.topic, partition);
   if (!at || next_wanted(partition, *at) - *at < kSeekOffsetsMin) return;
   PartitionState& state = partitions_.at(partition);
-  state.position = {next_wanted(partition, *at), kNoLeaderEpoch};
+  // As in assign(). A fetch session would not even report the end of a partition that has nothing to return.
+  state.position = {Offset(next_wanted(partition, *at).value() - 1), kNoLeaderEpoch};
   state.has_fixed_position = true;
   assign(partition, state);
 }
