@@ -12,6 +12,7 @@ from test_dashboards import Viewer
 RECORDS = 12_000
 START = 1_700_000_040  # a whole minute
 RECENT = f"to_timestamp({START + RECORDS - 100})"
+TIMED = "CREATE SOURCE timed (n int, t bigint, at AS to_timestamp(t), WATERMARK FOR at AS at) WITH (topic = 'e')"
 
 
 def broker_count(node, name, topic):
@@ -53,8 +54,27 @@ class ScanTest(NodeTest):
         ):
             # LIMIT keeps conditions above it.
             whole = re.sub(r"FROM v\b", "FROM (SELECT * FROM v ORDER BY n LIMIT 99999) AS v", query)
-            self.assertEqual(node.query(query), ["6|228"] if whole == query else node.query(whole), query)
+            self.assertEqual(node.query(query), ["6|185"] if whole == query else node.query(whole), query)
             self.assertLess(self.records_read(query), 500, query)
+
+    def test_limit(self):
+        """Property: a descending limit has the rows of a full scan. Fails if it reads the whole topic, or ignores the filter."""
+        node = self.start()
+        latest = "SELECT n FROM v WHERE n % 100 = 0 ORDER BY at DESC NULLS LAST LIMIT 2 OFFSET 1"
+        self.assertEqual(node.query(latest), ["11800", "11700"])
+        self.assertLess(self.records_read(latest), 1000)
+
+    def test_event_time(self):
+        """Property: noted bounds hide no row. Fails if they are not used, or miss records that came later or were invalid."""
+        node = self.start()
+        node.query(TIMED, "SELECT count(*) FROM timed")
+        recent = f"SELECT count(*) FROM timed WHERE at > {RECENT}"
+        self.assertEqual(node.query(recent), ["89"])
+        self.assertLess(self.records_read(recent), RECORDS / 2)
+        node.produce("e", [{"partition": 0, "value": {"n": "x", "t": 5}}])
+        self.send(range(RECORDS, RECORDS + 10))
+        node.query("SELECT sum(n) FROM timed")
+        self.assertEqual(node.query(recent, "SELECT count(*) FROM timed WHERE at = to_timestamp(5)"), ["98", "1"])
 
     def test_panels(self):
         """Property: a panel and its source records read their time range, and an idle panel reads nothing."""
@@ -68,9 +88,8 @@ class ScanTest(NodeTest):
         self.assertEqual(row[1], "54")
         found = node.request("/api/dashboards/records?name=d", json.dumps({"panel": 0, "row": row, "column": 1}))
         self.assertEqual(found["sources"][0]["total"], 54)
-        # The search also reads the batch headers of the whole topic, to detect compaction.
         before = broker_count(node, "bytesout", "e")
-        self.assertLess(before, 2.9 * whole)
+        self.assertLess(before, 1.9 * whole)
         second = int(time.time())
         self.eventually(lambda: time.time() > second + 3)
         self.assertEqual(broker_count(node, "bytesout", "e"), before)
