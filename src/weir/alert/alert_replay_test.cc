@@ -100,6 +100,7 @@ struct World {
 
   void start() {
     part = std::make_unique<AlertDataflow>(definition, std::vector{shop_source()});
+    part->limit_buffers(random.chance(80) ? size_t{1} << 20 : 0);
     places = durable;
     in_flight.clear();
     uncommitted.clear();
@@ -133,11 +134,12 @@ struct World {
     places.watermark = std::max(places.watermark, clock);
     now += random.between(0, kSecondUs / 4);
     settle(*part, places.watermark, now, ++epoch);
-    store();
+    if (is_end || part->has_unsynced_output() || random.chance(50)) store();  // a job that catches up skips stores
     return places.watermark < kLast + 90 * kSecondUs;
   }
 
   void store() {
+    part->before_store();
     Epoch& last = uncommitted.emplace_back(Epoch{epoch, places, {}});
     const std::vector<streams::Table*> tables = part->tables();
     for (size_t i = 0; i < tables.size(); ++i) {
