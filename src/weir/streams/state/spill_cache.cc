@@ -55,7 +55,10 @@ class SpillCache {
       loaded.back().rows().take_owner_of(table->rows());
     }
     logged.push_back(&fields_);
-    WEIR_CO_TRY(LogProgress progress, co_await read_epoch_files(env_, dir_, &catalog, &logged, {}));
+    Result<LogProgress> read = co_await read_epoch_files(env_, dir_, &catalog, &logged, {});
+    if (!read && read.error().code() == ErrorCode::kInvalidArgument)
+      co_return fail(ErrorCode::kInvalidArgument, "the log, the objects, the memory limit or the release have changed");
+    WEIR_CO_TRY(LogProgress progress, std::move(read));
     if (progress.images < kRanges) co_return fail(ErrorCode::kMalformedFile, "it is incomplete");
     WEIR_CO_CHECK(co_await env_.disk.remove(dir_ + "/" + epoch_file_name(1)));
     progress.catalog = job_.catalog;
