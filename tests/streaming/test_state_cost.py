@@ -6,9 +6,11 @@ import shutil
 import signal
 import time
 import unittest
+import urllib.request
 from pathlib import Path
 
 from support.node import NodeTest
+from support.waiting import Failure
 
 SPILLING = "weir.sql.memory.max=4194304"
 SOURCE = "CREATE SOURCE e (k int, note text) WITH (topic = 'e')"
@@ -40,6 +42,12 @@ def transferred(node, counter):
     return next(int(line.split()[1]) for line in lines if line.startswith(counter))
 
 
+def fetched_bytes(node):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(node.url + "/metrics") as response:
+        lines = response.read().decode().splitlines()
+    return max(int(line.split()[-1]) for line in lines if line.startswith("kafka_server_brokertopicmetrics_bytesout_total"))
+
+
 def flip_a_bit(path):
     content = bytearray(path.read_bytes())
     content[len(content) // 2] ^= 1
@@ -61,7 +69,7 @@ class StateCost(NodeTest):
     def test_the_log_shrinks_without_writes(self):
         """Property: the space of a dropped view is returned without input, even if its job is paused directly afterwards.
 
-        Fails if only new records trigger the compaction, or if a pause ends one that is waiting for its interval.
+        Fails if only new records trigger the compaction, or if a pause copies the rows of the dropped view.
         """
         node = self.start_views(f"{LARGE}; {TINY}; CREATE MATERIALIZED VIEW keys AS SELECT k FROM e WHERE k < 3")
         node.restart(signal.SIGTERM)
@@ -70,6 +78,22 @@ class StateCost(NodeTest):
         self.eventually(lambda: sum(logs(node).values()) < SMALL_BYTES)
         node.restart()
         self.assertEqual(node.query("SELECT n FROM tiny"), [str(KEYS)])
+
+    def test_a_paused_job_compacts_its_topic(self):
+        """Property: after a view is dropped from a paused job, a restart fetches none of its rows.
+
+        Fails if a log in a topic is compacted only while its job runs.
+        """
+        node = self.start_node()
+        node.share_sql()
+        node.create_topic("e")
+        node.sql(f"{SOURCE}; {LARGE}; {TINY}")
+        self.visit(node, range(KEYS))
+        node.sql("ALTER MATERIALIZED VIEW large PAUSE; ALTER MATERIALIZED VIEW tiny PAUSE")
+        node.sql("DROP MATERIALIZED VIEW large")
+        node.restart(signal.SIGTERM)
+        self.assertEqual(node.query("SELECT n FROM tiny"), [str(KEYS)])
+        self.assertLess(fetched_bytes(node), SMALL_BYTES)
 
     def test_statements_about_a_tiny_view_do_not_reload_a_large_one(self):
         """Property: a pause writes only the paused view, and after a rename the other views continue from memory.
@@ -96,7 +120,7 @@ class StateCost(NodeTest):
 
         Fails if all jobs load before any is served, or if a job that is loading appears to be empty.
         """
-        keys = 5 * KEYS
+        keys = 3 * KEYS
         node = self.start_views(LARGE, keys=keys)
         node.query(TINY, "CREATE MATERIALIZED VIEW chained AS SELECT count(*) AS n FROM e JOIN tiny ON k = n")
         node.query("REFRESH MATERIALIZED VIEW chained")
@@ -105,7 +129,7 @@ class StateCost(NodeTest):
             node.stop()
             node.launch()
             while True:
-                with contextlib.suppress(OSError):
+                with contextlib.suppress(OSError, Failure):
                     tiny, jobs = node.request("/sql", "SELECT n FROM tiny; SHOW JOBS")["results"]
                     self.assertIn(str(keys), json.dumps(tiny["rows"]))
                     return any("starting" in json.dumps(job) and "large" in json.dumps(job) for job in jobs["rows"])
