@@ -221,7 +221,7 @@ class Consumer {
   std::map<PartitionKey, PlacePtr> places_;
   std::map<BrokerId, Fetcher> fetchers_;
   std::optional<PartitionKey> last_polled_;
-  MonoTime returned_at_;  // when poll last returned a batch
+  MonoTime returned_at_;  // when poll or a broker last returned records
   std::optional<PartitionKey> failed_;
   std::optional<Error> trouble_;
   std::deque<Gap> gaps_;

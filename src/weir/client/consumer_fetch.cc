@@ -188,8 +188,8 @@ Task<Result<protocol::FetchResponse>> Consumer::ask(ConnectionPtr connection, Fe
   WEIR_CO_TRY(round.version, connection->version_of(protocol::ApiKey::kFetch, round.version_max));
   protocol::FetchRequest request;
   // The partitions with a backlog are not fetched until the broker responds, so it must not wait while their stock is being used.
-  const Duration unpolled = std::max(env_.executor.now() - returned_at_, kBacklogWaitMin);
-  request.max_wait_ms = static_cast<int32_t>((round.omits_backlog ? std::min(unpolled, options_.wait_max) : options_.wait_max) / 1ms);
+  const Duration quiet = std::max(env_.executor.now() - returned_at_, kBacklogWaitMin);
+  request.max_wait_ms = static_cast<int32_t>((round.omits_backlog ? std::min(quiet, options_.wait_max) : options_.wait_max) / 1ms);
   request.min_bytes = options_.bytes_min;
   request.max_bytes = halved(options_.bytes_max, fetcher.halvings);
   request.isolation_level = options_.read_committed ? 1 : 0;
@@ -324,6 +324,7 @@ void Consumer::take_records(Place& place, protocol::FetchResponse::PartitionData
     std::ranges::sort(chunk.aborted);
   }
   place.fetch_from = *next;
+  returned_at_ = env_.executor.now();
   chunk.stock_bytes = chunk.bytes.size();
   stock_bytes_ += chunk.stock_bytes;
   // A consumer whose stock has been limited cannot afford the parsed records.
