@@ -23,7 +23,7 @@ inline bool is_input_within_limit(const Frame& frame) {
 // same, while the text is being prefetched. Requires is_input_within_limit().
 template <typename PartOf, typename Narrow>
 void write_substrings(Frame& frame, PartOf part_of, Narrow narrow) {
-  constexpr uint32_t kPrefetchRows = 48;
+  constexpr uint32_t kPrefetchRows = 16;
   constexpr size_t kPrefetchBytesMin = 31;
   const uint32_t rows = frame.result.rows;
   const std::string_view heap = frame.arguments[0].column().heap;

@@ -72,10 +72,8 @@ inline char* JsonbWriter::write_matched(char* begin) {
   uint16_t* const field_ends = field_ends_.data();
   const char* text = matched_->text.data();
   const char* const text_end = text + matched_->text_bytes;
-  constexpr size_t kWriteAheadBytes = 1024;  // a new heap is in no cache
   char* out = begin;
   for (const JsonbTemplate::Piece piece : matched_->pieces) {
-    __builtin_prefetch(out + kWriteAheadBytes, 1);
     out = copy_padded({text, piece.text_bytes}, out);
     text += piece.text_bytes;
     out = copy_padded({gaps[piece.gap].begin, gaps[piece.gap].end}, out);

@@ -154,9 +154,7 @@ void GroupNumbers::assign_words(std::span<const ColumnPtr> columns, std::span<co
   }
   for (size_t i = 0; i < rows.size(); ++i) {
     constexpr size_t kSlotsAhead = 8;
-    const auto slot_of = [&](size_t later) { return &slots_[hashes[std::min(later, rows.size() - 1)] & (slots_.size() - 1)]; };
-    __builtin_prefetch(slot_of(i + 2 * kSlotsAhead));
-    if (const uint32_t slot = *slot_of(i + kSlotsAhead); slot != 0) __builtin_prefetch(&group_words_[(slot - 1) * width]);
+    __builtin_prefetch(&slots_[hashes[std::min(i + kSlotsAhead, rows.size() - 1)] & (slots_.size() - 1)]);
     const uint32_t row = rows[i];
     const uint64_t* const words = &row_words_[i * width];
     const uint64_t hash = hashes[i];
