@@ -140,11 +140,9 @@ std::vector<streams::Table*> AlertDataflow::tables() {
 
 std::vector<streams::StepStatistics> AlertDataflow::statistics() const {
   std::vector<streams::StepStatistics> steps = graph_.statistics();
-  streams::StepStatistics& own = steps.emplace_back();
   for (const streams::Table* const table : own_tables_) {
-    own.state_rows += table->size();
-    own.memory_bytes += table->bytes();
-    own.spilled_bytes += table->spilled_bytes();
+    steps.front().memory_bytes += table->bytes();
+    steps.front().spilled_bytes += table->spilled_bytes();
   }
   return steps;
 }

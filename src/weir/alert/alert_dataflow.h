@@ -116,7 +116,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   bool needs_epoch(TimestampUs now) const override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
   streams::Graph* graph() override { return &graph_; }
-  // The steps of the plan, then the tables of the alert itself.
+  // The first step of the plan includes the size of the alert's own tables.
   std::vector<streams::StepStatistics> statistics() const override;
 
  private:

@@ -55,7 +55,7 @@ clients and administration (Weir or Kafka clusters)
   config get|set              configure topics, brokers, groups and client metrics
   txn COMMAND                 manage transactions: list, describe, diagnose, abort
   quota list|set|delete       manage client quotas
-  cluster [COMMAND]           show cluster status, or: invite, wait, balance, remove, upgrade, recover
+  cluster [COMMAND]           show cluster status, or: invite, wait, balance, elect, remove, upgrade, recover
 
 security
   login HOST                  save credentials for later commands; logout deletes them

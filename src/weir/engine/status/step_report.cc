@@ -1,5 +1,6 @@
 #include "weir/engine/status/step_report.h"
 
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -14,7 +15,7 @@ namespace {
 using columnar::TypeKind;
 using streams::StepStatistics;
 
-// The last step of a dataflow, which is not part of its plan.
+// The last step of a view or a sink, which is not part of its plan.
 struct OutputStep {
   std::string description;
   std::string state;
@@ -22,19 +23,17 @@ struct OutputStep {
 };
 
 // Leaves one element of `statistics` for each step of the plan.
-OutputStep take_output_step(const DataflowDefinition& dataflow, std::vector<StepStatistics>& statistics) {
-  OutputStep output;
+std::optional<OutputStep> take_output_step(const DataflowDefinition& dataflow, std::vector<StepStatistics>& statistics) {
+  std::optional<OutputStep> output;
   if (const streams::ConnectorSinkDefinition* const connector = dataflow.connector()) {
     output = {"sink to " + connector->options.connector.value, "unsent rows", {}};
   } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     output = {"sink to topic " + sink->topic, sink->key ? "unsent records, and the keys in the topic" : "unsent records", {}};
   } else if (dataflow.is_view()) {
     output = {"materialized view " + dataflow.name, "the result rows and their indexes", {}};
-  } else {
-    output = {"alert " + dataflow.name, "its keys, timers and firings, and the input that waits", {}};
   }
-  if (!statistics.empty()) {
-    output.statistics = statistics.back();
+  if (output && !statistics.empty()) {
+    output->statistics = statistics.back();
     statistics.pop_back();
   }
   const size_t steps = sql::explain_lines(*dataflow.plan()).statistics;
@@ -78,8 +77,8 @@ columnar::Schema statistics_columns() {
 std::vector<std::vector<columnar::Value>> statistics_rows(const DataflowDefinition& dataflow,
                                                           std::vector<StepStatistics> statistics) {
   std::vector<std::vector<columnar::Value>> rows;
-  const OutputStep output = take_output_step(dataflow, statistics);
-  rows.push_back(statistics_row(1, 0, output.description, output.state, output.statistics));
+  if (const std::optional<OutputStep> output = take_output_step(dataflow, statistics))
+    rows.push_back(statistics_row(1, 0, output->description, output->state, output->statistics));
   std::vector<size_t> parents{rows.size()};  // by depth
   for (const sql::ExplainLine& line : sql::explain_lines(*dataflow.plan()).lines) {
     if (line.is_repeat) continue;
@@ -87,7 +86,7 @@ std::vector<std::vector<columnar::Value>> statistics_rows(const DataflowDefiniti
     const size_t parent = parents.back();
     parents.push_back(rows.size() + 1);
     const StepStatistics& figures = statistics[line.statistics];
-    const bool has_copy = !line.step->name.empty() && figures.memory_bytes > 0;
+    const bool has_copy = !line.step->name.empty() && figures.state_rows > 0;
     rows.push_back(statistics_row(parents.back(), parent, (line.shared > 0 ? "shared: " : "") + sql::describe_step(*line.step),
                                   has_copy ? "a copy of the view" : sql::state_text(sql::state_of_step(*line.step)), figures));
   }
@@ -96,12 +95,12 @@ std::vector<std::vector<columnar::Value>> statistics_rows(const DataflowDefiniti
 
 std::string explain_dataflow(const DataflowDefinition& dataflow, std::vector<StepStatistics> statistics,
                              const sql::ExplainStyle& style, const sql::Catalog& catalog) {
-  const OutputStep output = take_output_step(dataflow, statistics);
+  const std::optional<OutputStep> output = take_output_step(dataflow, statistics);
   std::vector<std::string> notes;
   if (const sql::ObjectPtr object = catalog.find(dataflow.name)) notes = sql::option_notes(object->state_options);
   for (const sql::ObjectPtr& index : catalog.indexes_of(dataflow.name)) notes.push_back("index: " + index->name);
   if (!style.has_statistics) return sql::format_plan(*dataflow.plan(), style, {}, notes);
-  notes.insert(notes.begin(), fmt::format("{} ({})", output.description, sql::statistics_text(output.statistics)));
+  if (output) notes.insert(notes.begin(), fmt::format("{} ({})", output->description, sql::statistics_text(output->statistics)));
   return sql::format_plan(*dataflow.plan(), style, statistics, notes);
 }
 
