@@ -69,35 +69,35 @@ Task<void> JobDataflows::take_on_worker(JobDataflows* self, TakenChanges* change
 }
 
 Task<std::vector<TakenChanges>> JobDataflows::take_large_changes() {
+  if (has_loans_) co_await end_loans();
   std::vector<TakenChanges> taken;
+  if (workers_ == nullptr || has_read_failure()) co_return taken;
   const auto add_large = [&](std::span<Table* const> tables) {
     for (Table* const table : tables) {
       if (table->changes() >= kTakenRowsMin) taken.push_back({table});
     }
   };
-  // The operators' tables are taken while the views still apply their changes.
   for (const Member& member : members_) {
-    if (Graph* const graph = workers_ != nullptr ? member.dataflow->graph() : nullptr) add_large(graph->tables());
+    if (Graph* const graph = member.dataflow->graph()) add_large(graph->tables());
   }
-  if (!taken.empty()) {
-    begin_work_on_workers();
-    for (TakenChanges& changes : taken) background_.spawn(&take_on_worker, this, &changes);
-    (void)co_await background_.join();
-    end_work_on_workers();
-  }
-  if (has_loans_) co_await end_loans();
+  const size_t of_operators = taken.size();
   std::vector<std::pair<Member*, std::span<TakenChanges>>> lent;
-  taken.reserve(taken.size() + 2 * members_.size());  // the spans stay valid
+  taken.reserve(of_operators + 2 * members_.size());  // the spans stay valid
   for (Member& member : members_) {
     const size_t first = taken.size();
-    if (const View* const view = has_read_failure() ? nullptr : lender(member)) add_large(view->lendable_tables());
+    if (const View* const view = lender(member)) add_large(view->lendable_tables());
     if (taken.size() > first) lent.emplace_back(&member, std::span(taken).subspan(first));
   }
+  if (taken.empty()) co_return taken;
   for (auto& [member, tables] : lent) {
     const auto work = [own = &tables] { std::ranges::for_each(*own, &TakenChanges::take); };
     start_loan(*member, as_view(*member->dataflow)->lend_rows(work, true));
   }
-  if (has_loans_) co_await end_loans();
+  begin_work_on_workers();
+  for (TakenChanges& changes : std::span(taken).first(of_operators)) background_.spawn(&take_on_worker, this, &changes);
+  (void)co_await background_.join();
+  end_work_on_workers();
+  co_await end_loans();
   co_return taken;
 }
 
