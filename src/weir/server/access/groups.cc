@@ -62,8 +62,8 @@ bool require_topics(const HandlerContext& context, const std::vector<std::string
   return may_all;
 }
 
-const std::string& requested_group_id(const std::string& id) { return id; }
-const std::string& requested_group_id(const auto& group) { return group.group_id; }
+std::string_view requested_group_id(const std::string& id) { return id; }
+std::string_view requested_group_id(const auto& group) { return group.group_id; }
 
 // Removes the groups that the caller may not describe. The handler always runs.
 template <typename Group, typename Response>
