@@ -10,7 +10,7 @@ namespace weir::client {
 
 namespace {
 
-// A worker stops reading a chunk ahead at this much memory. poll() reads the rest.
+// A worker stops reading a chunk ahead at this much memory, and before a batch that is larger. poll() reads the rest.
 constexpr size_t kReadAheadBytesMax = 8 << 20;
 
 std::string name_of(const PartitionKey& key) { return fmt::format("{}-{}", key.topic, key.index); }
@@ -180,13 +180,17 @@ Result<void> Consumer::read_batch(const record::BatchView& view, codec::Codecs& 
 }
 
 Task<void> Consumer::read_ahead(Consumer* self, PartitionKey key, SharedBytes bytes, std::shared_ptr<ReadAhead> ahead) {
+  const size_t bytes_max = std::min(self->options_.batch_bytes_max, kReadAheadBytesMax);
   size_t memory = 0;
   const auto read = [&] {
     codec::Codecs codecs;
     record::Batches batches(bytes.view());
     for (auto found = batches.next(); found && *found && memory < kReadAheadBytesMax; found = batches.next()) {
+      if ((*found)->v2() == nullptr || !(*found)->crc_matches()) return;
       ConsumedBatch out;
-      if ((*found)->v2() == nullptr || !(*found)->crc_matches() || !self->read_batch(*(*found)->v2(), codecs, out)) return;
+      auto records = record::read_records(*(*found)->v2(), codecs, bytes_max, out.scratch);
+      if (!records) return;
+      out.records = std::move(*records);
       memory += sizeof out + out.scratch.capacity() + out.records.capacity() * sizeof(record::Record);
       ahead->batches.push_back(std::move(out));
     }
