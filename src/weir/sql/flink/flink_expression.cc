@@ -10,6 +10,7 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql::flink {
@@ -87,12 +88,6 @@ constexpr std::pair<std::string_view, std::string_view> kTimePatterns[] = {
 constexpr std::string_view kTimeUnits[] = {"year", "quarter", "month", "day", "hour", "minute"};
 
 bool is_timestamp(TypeKind kind) { return kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz; }
-
-std::string quoted_with(std::string_view text, char quote) {
-  std::string quoted(1, quote);
-  for (const char c : text) quoted.append(c == quote ? 2 : 1, c);
-  return quoted + quote;
-}
 
 template <typename T>
 const T* constant_of(const Expression& expression) {

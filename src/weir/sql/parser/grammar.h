@@ -34,9 +34,12 @@ struct ParseState {
 
 // parse_statement.cc
 Result<Statement> parse_statement_body(TokenStream& in, ParseState& state);
-Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state);
+Result<SelectStatement> parse_ad_hoc_query(TokenStream& in, ParseState& state);
 Result<Statement> parse_create(TokenStream& in, ParseState& state);
-Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation);
+// Returns `creation`, or kIfNotExists if these words come next.
+Result<CreateMode> parse_if_not_exists(TokenStream& in, CreateMode creation);
+// Consumes EMIT ON WINDOW CLOSE if it comes next, and returns its position.
+Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in);
 // Returns the singular in lowercase, such as "materialized view" for MATERIALIZED VIEWS.
 Result<std::string> parse_object_kind(TokenStream& in, bool is_plural);
 
@@ -52,6 +55,8 @@ void note_name(const TokenStream& in, const Identifier& name, NameUse::Role role
 Identifier qualified_by(const Identifier& schema, Identifier name);
 // Whether ALTER SOURCE [IF EXISTS] name is followed by the word `action`.
 bool is_at_source_action(const TokenStream& in, std::string_view action);
+// A column, or a field as in bid.at. The result is the name of the field's column.
+Result<Identifier> parse_field_path(TokenStream& in, std::string_view expected);
 // relation.column
 Result<std::pair<Identifier, Identifier>> parse_qualified_column(TokenStream& in);
 
@@ -86,7 +91,7 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation);
 // The part of CREATE ALERT after the name.
 Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState& state, CreateAlertStatement alert);
-// (name = value, ...) after WITH. A syntax error lists `examples` as option names.
+// An optional WITH (name = value, ...). A syntax error lists `examples` as option names.
 Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples);
 
 // parse_dashboard.cc
@@ -131,7 +136,7 @@ Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const I
 Result<void> parse_watermark(TokenStream& in, ParseState& state, std::optional<WatermarkClause>& watermark);
 // Sets the key of `table` if the column has PRIMARY KEY.
 Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state, CreateTableStatement& table);
-Result<Statement> parse_insert(TokenStream& in, ParseState& state);
+Result<InsertStatement> parse_insert(TokenStream& in, ParseState& state);
 Result<Statement> parse_update(TokenStream& in, ParseState& state);
 Result<Statement> parse_truncate(TokenStream& in, ParseState& state);
 Result<Statement> parse_copy_from(TokenStream& in, ParseState& state);
@@ -140,13 +145,14 @@ Result<Statement> parse_copy_from(TokenStream& in, ParseState& state);
 Result<SelectItem> parse_select_item(TokenStream& in, ParseState& state);
 bool is_at_query(const TokenStream& in);
 Result<Select> parse_query(TokenStream& in, ParseState& state);
-Result<Select> parse_subquery(TokenStream& in, ParseState& state);
+Result<std::unique_ptr<Select>> parse_subquery(TokenStream& in, ParseState& state);
 Result<void> parse_order_by(TokenStream& in, ParseState& state, std::vector<OrderItem>& order);
 
 // parse_group_by.cc, after GROUP
 Result<std::vector<ExprPtr>> parse_group_by(TokenStream& in, ParseState& state);
 
 // parse_relation.cc
+Relation join_of(Relation left, Relation right, Join join);
 Result<Relation> parse_from_list(TokenStream& in, ParseState& state);
 Result<std::optional<Identifier>> parse_alias(TokenStream& in);
 Result<std::vector<Identifier>> parse_column_names(TokenStream& in);
@@ -156,7 +162,13 @@ Result<std::vector<Identifier>> parse_column_names(TokenStream& in);
 Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_level = kAnyLevel);
 // Like parse_expression(), but a stored query may use now().
 Result<ExprPtr> parse_expression_with_now(TokenStream& in, ParseState& state);
+// Parses an expression, and appends it to the operands of `parent`.
+Result<void> parse_operand_of(TokenStream& in, ParseState& state, Expr& parent, Level min_level = kAnyLevel);
+// Appends one or more expressions that are separated by commas.
+Result<void> parse_expression_list(TokenStream& in, ParseState& state, std::vector<ExprPtr>& list);
 ExprPtr make_expr(Expr::Kind kind, Span begin);
+// An expression that begins at its first word.
+ExprPtr make_word_expr(Expr::Kind kind, Identifier word);
 // Sets the span and the depth of `expr`. Fails if the depth exceeds kDepthMax.
 Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr);
 

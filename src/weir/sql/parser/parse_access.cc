@@ -16,13 +16,6 @@ constexpr std::pair<std::string_view, Privilege> kPrivilegeWords[] = {
     {"truncate", Privilege::kTruncate},  {"execute", Privilege::kExecute}, {"usage", Privilege::kUsage},
     {"create", Privilege::kCreate}};
 
-Result<void> parse_plain_names(TokenStream& in, std::string_view expected, AccessStatement& access) {
-  do {
-    WEIR_TRY(access.names.emplace_back(), in.expect_name(expected));
-  } while (in.take_symbol(","));
-  return {};
-}
-
 // Whether ON comes before TO or FROM. Otherwise the statement grants roles.
 bool is_at_privileges(const TokenStream& in) {
   const auto ends_list = [](const Token& token) {
@@ -51,7 +44,10 @@ Result<void> parse_grant_target(TokenStream& in, AccessStatement& access) {
   target = in.take_words("all tables in schema") ? AccessTarget::kTablesInSchemas
            : has_kind && in.take_words("schema") ? AccessTarget::kSchemas
                                                  : AccessTarget::kObjects;
-  if (target != AccessTarget::kObjects) return parse_plain_names(in, "a schema name", access);
+  if (target != AccessTarget::kObjects) {
+    WEIR_TRY(access.names, in.expect_names("a schema name"));
+    return {};
+  }
   WEIR_TRY(const std::string kind, has_kind ? parse_object_kind(in, false) : Result<std::string>(""));
   ParseState no_topics;
   do {
@@ -78,7 +74,7 @@ Result<void> parse_grant(TokenStream& in, AccessStatement& access) {
     WEIR_CHECK(parse_privileges(in, access.change));
     WEIR_CHECK(parse_grant_target(in, access));
   } else {
-    WEIR_CHECK(parse_plain_names(in, "a role, or privileges and ON", access));
+    WEIR_TRY(access.names, in.expect_names("a role, or privileges and ON"));
   }
   WEIR_CHECK(in.expect_words(grants ? "to" : "from"));
   do {
@@ -118,13 +114,11 @@ Result<Statement> parse_access_statement(TokenStream& in) {
   } else if (in.take_words("drop role")) {
     access.change.action = AccessAction::kDropRole;
     access.change.is_optional = in.take_words("if exists");
-    WEIR_CHECK(parse_plain_names(in, "a role name", access));
+    WEIR_TRY(access.names, in.expect_names("a role name"));
   } else {
     WEIR_CHECK(parse_grant(in, access));
   }
-  Statement statement;
-  statement.what = std::move(access);
-  return statement;
+  return Statement{.what = std::move(access)};
 }
 
 }  // namespace weir::sql

@@ -1,5 +1,4 @@
 #include "weir/sql/parser/grammar.h"
-#include "weir/sql/parser/state_clauses.h"
 
 namespace weir::sql {
 namespace {
@@ -32,10 +31,7 @@ Result<bool> parse_policy_clause(TokenStream& in, CreateAlertStatement& alert) {
   } else if (!alert.group_wait && in.take_words("group")) {
     if (in.take_words("by")) {
       const bool has_parentheses = in.take_symbol("(");
-      do {
-        WEIR_TRY(Identifier column, in.expect_name("a column of the query"));
-        alert.group_by.push_back(std::move(column));
-      } while (in.take_symbol(","));
+      WEIR_TRY(alert.group_by, in.expect_names("a column of the query"));
       if (has_parentheses) WEIR_CHECK(in.expect_list_end());
     }
     if (!in.take_words("wait")) return in.unexpected("WAIT and an interval, such as WAIT '30 seconds'");
@@ -55,29 +51,20 @@ Result<bool> parse_policy_clause(TokenStream& in, CreateAlertStatement& alert) {
 
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateAlertStatement alert;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  alert.creation = creation;
+  WEIR_TRY(alert.creation, parse_if_not_exists(in, creation));
   WEIR_TRY(alert.name, parse_object_name(in, "an alert name"));
   return parse_alert_definition(in, state, std::move(alert));
 }
 
 // The clauses after the query may appear in any order, each at most once.
 Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState& state, CreateAlertStatement alert) {
-  if (in.take_words("with")) {
-    WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
-  }
+  WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(alert.query, parse_query(in, state));
   while (true) {
     const Span clause = in.peek().at;
     if (!alert.key && in.take_words("key")) {
-      WEIR_CHECK(in.expect_symbol("("));
-      alert.key.emplace();
-      do {
-        WEIR_TRY(Identifier column, in.expect_name("a column of the query"));
-        alert.key->push_back(std::move(column));
-      } while (in.take_symbol(","));
-      WEIR_CHECK(in.expect_list_end());
+      WEIR_TRY(alert.key, in.expect_name_list("a column of the query"));
     } else if (!alert.delay && in.take_words("delay")) {
       in.take_words("interval");
       WEIR_TRY(alert.delay, in.expect_string("an interval in single quotes, such as '20 seconds'"));
@@ -92,7 +79,7 @@ Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState&
       alert.delivery_clauses.push_back(in.since(clause));
     } else if (!alert.emit_on_window_close && in.is_at("emit") && in.peek(1).is_word("on")) {
       WEIR_TRY(alert.emit_on_window_close, parse_emit_on_window_close(in));
-    } else if (alert.options.empty() && in.take_words("with")) {
+    } else if (alert.options.empty() && in.is_at("with")) {
       WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
     } else {
       WEIR_TRY(const bool is_policy, alert.notifications.empty() ? Result<bool>(false) : parse_policy_clause(in, alert));

@@ -68,9 +68,7 @@ Result<Statement> parse_silence(TokenStream& in) {
   if (begins && in.take_words("comment")) {
     WEIR_TRY(silence.comment, in.expect_string("a comment in single quotes"));
   }
-  Statement statement;
-  statement.what = std::move(silence);
-  return statement;
+  return Statement{.what = std::move(silence)};
 }
 
 Result<Statement> parse_test_alert(TokenStream& in, ParseState& state) {
@@ -96,9 +94,7 @@ Result<Statement> parse_test_alert(TokenStream& in, ParseState& state) {
     alert.creation = CreateMode::kOrReplace;
     WEIR_TRY(test.unsaved, parse_alert_definition(in, state, std::move(alert)));
   }
-  Statement statement;
-  statement.what = std::move(test);
-  return statement;
+  return Statement{.what = std::move(test)};
 }
 
 }  // namespace weir::sql

@@ -100,9 +100,7 @@ Result<Statement> parse_alter_table(TokenStream& in, ParseState& state) {
       return in.error_at(in.peek(), SqlState::kTooManyColumns, "ALTER TABLE has too many actions", "use several statements");
     WEIR_CHECK(parse_table_action(in, state, alter));
   } while (alter.actions.back().kind != TableAction::Kind::kRenameColumn && in.take_symbol(","));
-  Statement statement;
-  statement.what = std::move(alter);
-  return statement;
+  return Statement{.what = std::move(alter)};
 }
 
 // [EXCLUDING COLUMNS (column, ...)] [RENAMING COLUMNS (column AS name, ...)]

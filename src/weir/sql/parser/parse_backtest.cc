@@ -36,9 +36,7 @@ Result<Statement> parse_backtest(TokenStream& in, ParseState& state) {
   } else {
     WEIR_TRY(backtest.alert, parse_alert_definition(in, state, std::move(backtest.alert)));
   }
-  Statement statement;
-  statement.what = std::move(backtest);
-  return statement;
+  return Statement{.what = std::move(backtest)};
 }
 
 }  // namespace weir::sql

@@ -49,12 +49,9 @@ Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMod
   WEIR_TRY(CreateSourceStatement source, parse_create_source(in, state, creation));
   const Option* const parent = source_option_named(source.options, "table_of");
   const Option* const connector = source_option_named(source.options, "connector");
-  Statement statement;
   // Flink and RisingWave name Kafka as a connector; the binder explains that it is not needed.
-  if (parent == nullptr && (connector == nullptr || connector->value.text.contains("kafka"))) {
-    statement.what = std::move(source);
-    return statement;
-  }
+  if (parent == nullptr && (connector == nullptr || connector->value.text.contains("kafka")))
+    return Statement{.what = std::move(source)};
   CreateConnectorStatement wrapped{.name = source.name, .source = {}, .options = {}, .parent = {}, .creation = source.creation};
   const streams::SourceTraits* const traits = parent == nullptr ? streams::find_source_traits(connector->value.text) : nullptr;
   const bool has_one_topic = traits != nullptr && !traits->has_tables;
@@ -66,8 +63,7 @@ Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMod
   }
   wrapped.source = std::move(source);
   if (has_one_topic) split_connector_options(*traits, wrapped);
-  statement.what = std::move(wrapped);
-  return statement;
+  return Statement{.what = std::move(wrapped)};
 }
 
 Result<Statement> parse_snapshot(TokenStream& in) {
@@ -81,9 +77,7 @@ Result<Statement> parse_snapshot(TokenStream& in) {
     snapshot.table.text += (snapshot.table.text.empty() ? "" : ".") + part.text;
   } while (in.take_symbol("."));
   snapshot.table.at = in.since(begin);
-  Statement statement;
-  statement.what = std::move(snapshot);
-  return statement;
+  return Statement{.what = std::move(snapshot)};
 }
 
 }  // namespace weir::sql

@@ -128,8 +128,7 @@ Result<std::vector<Option>> parse_plain_options(TokenStream& in) {
 
 Result<CreateDashboardStatement> parse_create_dashboard(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateDashboardStatement dashboard;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  dashboard.creation = creation;
+  WEIR_TRY(dashboard.creation, parse_if_not_exists(in, creation));
   WEIR_TRY(dashboard.name, parse_object_name(in, "a dashboard name"));
   WEIR_TRY(dashboard.options, parse_plain_options(in));
   WEIR_CHECK(in.expect_symbol("("));

@@ -64,8 +64,7 @@ Result<std::vector<ParameterDeclaration>> parse_parameter_list(TokenStream& in) 
 
 Result<CreateEndpointStatement> parse_create_endpoint(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateEndpointStatement endpoint;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  endpoint.creation = creation;
+  WEIR_TRY(endpoint.creation, parse_if_not_exists(in, creation));
   WEIR_TRY(endpoint.name, parse_object_name(in, "an endpoint name"));
   WEIR_TRY(endpoint.parameters, parse_parameter_list(in));
   WEIR_TRY(endpoint.options, parse_plain_options(in));
@@ -80,10 +79,11 @@ Result<CreateEndpointStatement> parse_create_endpoint(TokenStream& in, ParseStat
   const size_t earlier_topics = state.topics->size();
   state.variables = &variables;
   state.endpoint = &endpoint;
-  Result<Statement> body = is_insert ? parse_insert(in, state) : parse_ad_hoc_query(in, state);
+  using Body = Result<decltype(endpoint.body)>;
+  Body body = is_insert ? Body(parse_insert(in, state)) : Body(parse_ad_hoc_query(in, state));
   state.variables = nullptr;
   state.endpoint = nullptr;
-  if (!body) return fail(body.error());
+  WEIR_TRY(endpoint.body, std::move(body));
   endpoint.body_at = in.since(begin);
   if (std::max(endpoint.references.size(), endpoint.chains.size()) > kEndpointReferencesMax)
     return in.text().error_at(
@@ -92,10 +92,6 @@ Result<CreateEndpointStatement> parse_create_endpoint(TokenStream& in, ParseStat
   if (state.topics->size() > earlier_topics)
     return in.text().error_at(begin, SqlState::kFeatureNotSupported, "an endpoint cannot name a topic",
                               "read a materialized view, or insert into a table");
-  if (is_insert)
-    endpoint.body = std::move(std::get<InsertStatement>(body->what));
-  else
-    endpoint.body = std::move(std::get<SelectStatement>(body->what));
   return endpoint;
 }
 
@@ -105,9 +101,7 @@ Result<ExprPtr> parse_argument_reference(TokenStream& in) {
   const auto number = parse_integer<uint64_t>(in.text().at(token.at).substr(1), {.min = 1, .max = arguments.size()});
   if (!number) return in.error_at(token, SqlState::kUndefinedParameter, "there is no such parameter");
   const std::optional<std::string>& value = arguments[*number - 1];
-  ExprPtr literal = make_expr(value ? Expr::Kind::kString : Expr::Kind::kNull, token.at);
-  literal->words.push_back({value.value_or("null"), token.at});
-  return finish_expr(in, std::move(literal));
+  return finish_expr(in, make_word_expr(value ? Expr::Kind::kString : Expr::Kind::kNull, {value.value_or("null"), token.at}));
 }
 
 }  // namespace weir::sql

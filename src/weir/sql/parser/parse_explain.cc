@@ -78,25 +78,16 @@ Result<ExplainOptions> parse_explain_options(TokenStream& in) {
 }
 
 Result<Statement> parse_explained_subject(TokenStream& in, ParseState& state, bool is_analyze) {
-  Statement explained;
   for (const std::string_view kind : {"materialized view", "sink", "alert"}) {
     if (!in.take_words(kind)) continue;
     ShowStatement show{.kind = std::string(kind), .name = {}, .is_statistics = true};
     WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
-    explained.what = std::move(show);
-    return explained;
+    return Statement{.what = std::move(show)};
   }
   if (is_at_query(in) || in.is_at_symbol("(")) {
-    if (is_analyze) return parse_ad_hoc_query(in, state);
-    CreateViewStatement view;
-    view.is_materialized = true;
-    state.is_stored_query = false;
-    Result<Select> asked = parse_query(in, state);
-    state.is_stored_query = true;
-    if (!asked) return fail(asked.error());
-    view.query = std::move(*asked);
-    explained.what = std::move(view);
-    return explained;
+    WEIR_TRY(SelectStatement select, parse_ad_hoc_query(in, state));
+    if (is_analyze) return Statement{.what = std::move(select)};
+    return Statement{.what = CreateViewStatement{.query = std::move(select.query), .is_materialized = true}};
   }
   if (!in.is_at("create")) return in.unexpected("SELECT, CREATE, MATERIALIZED VIEW, SINK or ALERT");
   const Token& create = in.peek();
@@ -104,7 +95,7 @@ Result<Statement> parse_explained_subject(TokenStream& in, ParseState& state, bo
     return in.error_at(create, SqlState::kFeatureNotSupported, "EXPLAIN ANALYZE of a CREATE statement is not supported",
                        "create the object, then run EXPLAIN ANALYZE MATERIALIZED VIEW name");
   }
-  WEIR_TRY(explained, parse_create(in, state));
+  WEIR_TRY(Statement explained, parse_create(in, state));
   if (std::holds_alternative<CreateTableAsStatement>(explained.what))
     return in.error_at(create, SqlState::kFeatureNotSupported, "EXPLAIN of CREATE TABLE AS is not supported",
                        "explain its query");

@@ -23,8 +23,7 @@ Result<ExprPtr> parse_is_test(TokenStream& in, ParseState& state, ExprPtr left) 
   } else if (in.take_words("distinct from")) {
     expr->kind = Expr::Kind::kDistinct;
     expr->words.push_back(identifier_of(first));
-    WEIR_TRY(ExprPtr right, parse_expression(in, state, kCompareLevel));
-    expr->operands.push_back(std::move(right));
+    WEIR_CHECK(parse_operand_of(in, state, *expr, kCompareLevel));
     if (level_of(in.peek(), in.peek(1)) == kIsLevel) return in.unexpected("AND or OR");
   } else if (in.is_at("null") || in.is_at("true") || in.is_at("false") || in.is_at("unknown")) {
     expr->words.push_back({in.take().text, first.at});
@@ -56,25 +55,19 @@ Result<ExprPtr> parse_range_predicate(TokenStream& in, ParseState& state, ExprPt
       return in.error_at(in.peek(), known->state, known->summary, known->hint);
     if (in.is_at_symbol("(") && (in.peek(1).is_word("select") || in.peek(1).is_word("with") || in.peek(1).is_word("values"))) {
       expr->kind = Expr::Kind::kInQuery;
-      WEIR_TRY(Select inner, parse_subquery(in, state));
-      expr->query = std::make_shared<Select>(std::move(inner));
+      WEIR_TRY(expr->query, parse_subquery(in, state));
       return finish_expr(in, std::move(expr));
     }
     WEIR_CHECK(in.expect_symbol("("));
-    do {
-      WEIR_TRY(ExprPtr value, parse_expression(in, state));
-      expr->operands.push_back(std::move(value));
-    } while (in.take_symbol(","));
+    WEIR_CHECK(parse_expression_list(in, state, expr->operands));
     WEIR_CHECK(in.expect_list_end());
     return finish_expr(in, std::move(expr));
   }
   if (expr->kind == Expr::Kind::kBetween && !in.take_words("asymmetric")) expr->has_last = in.take_words("symmetric");
-  WEIR_TRY(ExprPtr second, parse_expression(in, state, kOperatorLevel));
-  expr->operands.push_back(std::move(second));
+  WEIR_CHECK(parse_operand_of(in, state, *expr, kOperatorLevel));
   if (expr->kind == Expr::Kind::kBetween ? in.is_at("and") : in.is_at("escape")) {
     in.take();
-    WEIR_TRY(ExprPtr third, parse_expression(in, state, kOperatorLevel));
-    expr->operands.push_back(std::move(third));
+    WEIR_CHECK(parse_operand_of(in, state, *expr, kOperatorLevel));
   } else if (expr->kind == Expr::Kind::kBetween) {
     return in.unexpected("AND and the upper bound");
   }
@@ -107,14 +100,12 @@ Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr val
   expr->operands.push_back(std::move(value));
   if (is_query) {
     expr->is_negated = is_all;
-    WEIR_TRY(Select inner, parse_subquery(in, state));
-    expr->query = std::make_shared<Select>(std::move(inner));
+    WEIR_TRY(expr->query, parse_subquery(in, state));
     return finish_expr(in, std::move(expr));
   }
   in.take();
   expr->has_first = is_all;
-  WEIR_TRY(ExprPtr array, parse_expression(in, state));
-  expr->operands.push_back(std::move(array));
+  WEIR_CHECK(parse_operand_of(in, state, *expr));
   WEIR_CHECK(in.expect_symbol(")"));
   return finish_expr(in, std::move(expr));
 }
@@ -198,16 +189,19 @@ Level level_of(const Token& token, const Token& next) {
   if (token.text == "*" || token.text == "/" || token.text == "%") return kProductLevel;
   if (token.text == "^") return kPowerLevel;
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
-  for (const std::string_view one : kComparisons) {
-    if (token.text == one) return kCompareLevel;
-  }
-  return kOperatorLevel;
+  return is_among(kComparisons, token.text) ? kCompareLevel : kOperatorLevel;
 }
 
 ExprPtr make_expr(Expr::Kind kind, Span begin) {
   auto expr = std::make_unique<Expr>();
   expr->kind = kind;
   expr->at = begin;
+  return expr;
+}
+
+ExprPtr make_word_expr(Expr::Kind kind, Identifier word) {
+  ExprPtr expr = make_expr(kind, word.at);
+  expr->words.push_back(std::move(word));
   return expr;
 }
 
@@ -241,6 +235,18 @@ Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_l
   }
   --state.depth;
   return left;
+}
+
+Result<void> parse_operand_of(TokenStream& in, ParseState& state, Expr& parent, Level min_level) {
+  WEIR_TRY(parent.operands.emplace_back(), parse_expression(in, state, min_level));
+  return {};
+}
+
+Result<void> parse_expression_list(TokenStream& in, ParseState& state, std::vector<ExprPtr>& list) {
+  do {
+    WEIR_TRY(list.emplace_back(), parse_expression(in, state));
+  } while (in.take_symbol(","));
+  return {};
 }
 
 Result<ExprPtr> parse_expression_with_now(TokenStream& in, ParseState& state) {

@@ -23,8 +23,7 @@ void add_match_positions(Expr& expr) {
     star.kind = Expr::Kind::kName;
     star.words.push_back(position);
   } else if (is_among(kOrderedAggregates, expr.words[0].text) && expr.order.empty()) {
-    expr.order.push_back({.value = make_expr(Expr::Kind::kName, expr.at)});
-    expr.order[0].value->words.push_back(position);
+    expr.order.push_back({.value = make_word_expr(Expr::Kind::kName, position)});
   }
 }
 
@@ -70,9 +69,7 @@ class MatchParser {
   }
 
   Result<void> parse_columns() {
-    for (bool has_more = in_.take_words("partition by"); has_more; has_more = in_.take_symbol(",")) {
-      WEIR_TRY(clause_.partition.emplace_back(), parse_expression(in_, state_));
-    }
+    if (in_.take_words("partition by")) WEIR_CHECK(parse_expression_list(in_, state_, clause_.partition));
     if (!in_.take_words("order")) return in_.unexpected("ORDER BY and the event time column");
     WEIR_CHECK(parse_order_by(in_, state_, clause_.order));
     for (bool has_more = in_.take_words("measures"); has_more; has_more = in_.take_symbol(",")) {

@@ -87,6 +87,16 @@ Result<std::pair<Identifier, Identifier>> parse_qualified_column(TokenStream& in
   return std::pair(std::move(relation), std::move(column));
 }
 
+Result<Identifier> parse_field_path(TokenStream& in, std::string_view expected) {
+  WEIR_TRY(Identifier name, in.expect_name(expected));
+  while (in.take_symbol(".")) {
+    WEIR_TRY(const Identifier field, in.expect_name("a field"));
+    name.text += "." + field.text;
+    name.at = in.since(name.at);
+  }
+  return name;
+}
+
 Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::string_view expected, NameUse::Role role) {
   const Span begin = in.peek().at;
   WEIR_CHECK(skip_database_name(in));

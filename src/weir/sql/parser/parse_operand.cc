@@ -27,10 +27,8 @@ Result<void> parse_collation(TokenStream& in) {
 Result<ExprPtr> parse_subquery_expr(TokenStream& in, ParseState& state, Expr::Kind kind, Span begin) {
   ExprPtr expr = make_expr(kind, begin);
   const uint32_t outer = std::exchange(state.exists_depth, kind == Expr::Kind::kExists ? state.depth + 1 : 0);
-  Result<Select> parsed = parse_subquery(in, state);
+  WEIR_TRY(expr->query, parse_subquery(in, state));
   state.exists_depth = outer;
-  WEIR_TRY(Select inner, std::move(parsed));
-  expr->query = std::make_shared<Select>(std::move(inner));
   return finish_expr(in, std::move(expr));
 }
 
@@ -38,14 +36,10 @@ Result<ExprPtr> parse_subquery_expr(TokenStream& in, ParseState& state, Expr::Ki
 Result<ExprPtr> parse_array(TokenStream& in, ParseState& state) {
   const Token& word = in.take();
   if (in.is_at_symbol("(")) return parse_subquery_expr(in, state, Expr::Kind::kArrayQuery, word.at);
-  ExprPtr expr = make_expr(Expr::Kind::kCall, word.at);
-  expr->words.push_back(identifier_of(word));
+  ExprPtr expr = make_word_expr(Expr::Kind::kCall, identifier_of(word));
   if (!in.take_symbol("[")) return in.unexpected("[ or (SELECT ...)");
   if (in.take_symbol("]")) return finish_expr(in, std::move(expr));
-  do {
-    WEIR_TRY(ExprPtr element, parse_expression(in, state));
-    expr->operands.push_back(std::move(element));
-  } while (in.take_symbol(","));
+  WEIR_CHECK(parse_expression_list(in, state, expr->operands));
   if (!in.take_symbol("]")) return in.unexpected("\",\" or \"]\"");
   return finish_expr(in, std::move(expr));
 }
@@ -65,8 +59,7 @@ Result<ExprPtr> parse_current_time(TokenStream& in, const ParseState& state) {
     if (const UnsupportedSyntax* const known = unsupported_expression(in.rest()))
       *state.clock_error = in.error_at(in.peek(), known->state, known->summary, known->hint).error();
   }
-  ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
-  expr->words.push_back(identifier_of(in.take()));
+  ExprPtr expr = make_word_expr(Expr::Kind::kCall, identifier_of(in.take()));
   if (in.take_symbol("(")) {
     if (in.peek().kind == TokenKind::kNumber) in.take();  // the precision is ignored
     WEIR_CHECK(in.expect_symbol(")"));
@@ -78,16 +71,13 @@ Result<ExprPtr> parse_parenthesized(TokenStream& in, ParseState& state) {
   const Span begin = in.take().at;
   Result<ExprPtr> inner = parse_expression(in, state);
   if (!inner) return inner;
-  if (!in.is_at_symbol(",")) {
+  if (!in.take_symbol(",")) {
     WEIR_CHECK(in.expect_symbol(")"));
     return inner;
   }
   ExprPtr row = make_expr(Expr::Kind::kRow, begin);
   row->operands.push_back(std::move(*inner));
-  while (in.take_symbol(",")) {
-    WEIR_TRY(ExprPtr next, parse_expression(in, state));
-    row->operands.push_back(std::move(next));
-  }
+  WEIR_CHECK(parse_expression_list(in, state, row->operands));
   WEIR_CHECK(in.expect_list_end());
   if (!in.is_at("overlaps") || row->operands.size() != 2) return finish_expr(in, std::move(row));
   row->kind = Expr::Kind::kCall;  // (a, b) OVERLAPS (c, d)
@@ -95,7 +85,7 @@ Result<ExprPtr> parse_parenthesized(TokenStream& in, ParseState& state) {
   row->words.push_back(identifier_of(in.take()));
   for (const std::string_view before : {"(", ","}) {
     WEIR_CHECK(in.expect_symbol(before));
-    WEIR_TRY(row->operands.emplace_back(), parse_expression(in, state));
+    WEIR_CHECK(parse_operand_of(in, state, *row));
   }
   WEIR_CHECK(in.expect_symbol(")"));
   return finish_expr(in, std::move(row));
@@ -104,34 +94,28 @@ Result<ExprPtr> parse_parenthesized(TokenStream& in, ParseState& state) {
 Result<ExprPtr> parse_literal(TokenStream& in) {
   const Token& token = in.take();
   const bool is_boolean = token.kind == TokenKind::kName && token.text != "null";
-  ExprPtr expr = make_expr(token.kind == TokenKind::kNumber   ? Expr::Kind::kNumber
-                           : token.kind == TokenKind::kString ? Expr::Kind::kString
-                           : is_boolean                       ? Expr::Kind::kBoolean
-                                                              : Expr::Kind::kNull,
-                           token.at);
-  expr->words.push_back(identifier_of(token));
-  return expr;
+  const Expr::Kind kind = token.kind == TokenKind::kNumber   ? Expr::Kind::kNumber
+                          : token.kind == TokenKind::kString ? Expr::Kind::kString
+                          : is_boolean                       ? Expr::Kind::kBoolean
+                                                             : Expr::Kind::kNull;
+  return make_word_expr(kind, identifier_of(token));
 }
 
 Result<ExprPtr> parse_case(TokenStream& in, ParseState& state) {
   ExprPtr expr = make_expr(Expr::Kind::kCase, in.take().at);
   if (!in.is_at("when")) {
     expr->has_first = true;
-    WEIR_TRY(ExprPtr value, parse_expression(in, state));
-    expr->operands.push_back(std::move(value));
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
   }
   WEIR_CHECK(in.expect_words("when"));
   do {
-    WEIR_TRY(ExprPtr condition, parse_expression(in, state));
-    expr->operands.push_back(std::move(condition));
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
     WEIR_CHECK(in.expect_words("then"));
-    WEIR_TRY(ExprPtr result, parse_expression(in, state));
-    expr->operands.push_back(std::move(result));
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
   } while (in.take_words("when"));
   if (in.take_words("else")) {
     expr->has_last = true;
-    WEIR_TRY(ExprPtr otherwise, parse_expression(in, state));
-    expr->operands.push_back(std::move(otherwise));
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
   }
   if (!in.take_words("end")) return in.unexpected(expr->has_last ? "END" : "WHEN, ELSE or END");
   return finish_expr(in, std::move(expr));
@@ -139,8 +123,7 @@ Result<ExprPtr> parse_case(TokenStream& in, ParseState& state) {
 
 // Functions with keywords between their arguments. `has_last` records that the keywords were used.
 Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
-  ExprPtr expr = make_expr(Expr::Kind::kCall, in.peek().at);
-  expr->words.push_back(identifier_of(in.take()));
+  ExprPtr expr = make_word_expr(Expr::Kind::kCall, identifier_of(in.take()));
   const std::string function = expr->words[0].text;
   in.take();
   if (function == "extract") {
@@ -149,9 +132,7 @@ Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
       in.put_back();
       return in.unexpected("a field such as year, month, day, hour or epoch");
     }
-    ExprPtr name = make_expr(Expr::Kind::kString, field.at);
-    name->words.push_back(identifier_of(field));
-    expr->operands.push_back(std::move(name));
+    expr->operands.push_back(make_word_expr(Expr::Kind::kString, identifier_of(field)));
     WEIR_CHECK(in.expect_words("from"));
     expr->has_last = true;
   } else if (function == "trim" && (in.is_at("both") || in.is_at("leading") || in.is_at("trailing"))) {
@@ -159,41 +140,28 @@ Result<ExprPtr> parse_special_call(TokenStream& in, ParseState& state) {
     expr->has_last = true;
     if (in.is_at("from")) in.take();
   }
-  WEIR_TRY(ExprPtr first, parse_expression(in, state, function == "position" ? kOperatorLevel : kAnyLevel));
-  expr->operands.push_back(std::move(first));
+  WEIR_CHECK(parse_operand_of(in, state, *expr, function == "position" ? kOperatorLevel : kAnyLevel));
   if (function == "position") {
     WEIR_CHECK(in.expect_words("in"));
     expr->has_last = true;
-    WEIR_TRY(ExprPtr second, parse_expression(in, state, kOperatorLevel));
-    expr->operands.push_back(std::move(second));
+    WEIR_CHECK(parse_operand_of(in, state, *expr, kOperatorLevel));
   } else if (function == "overlay" && in.take_words("placing")) {
     expr->has_last = true;
-    WEIR_TRY(ExprPtr part, parse_expression(in, state));
-    expr->operands.push_back(std::move(part));
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
     WEIR_CHECK(in.expect_words("from"));
     do {
-      WEIR_TRY(ExprPtr number, parse_expression(in, state));
-      expr->operands.push_back(std::move(number));
+      WEIR_CHECK(parse_operand_of(in, state, *expr));
     } while (expr->operands.size() < 4 && in.take_words("for"));
   } else if (function == "substring" && in.take_words("for")) {  // starts at the first character
     expr->has_last = true;
-    expr->operands.push_back(make_expr(Expr::Kind::kNumber, expr->at));
-    expr->operands.back()->words.push_back({"1", expr->at});
-    WEIR_TRY(ExprPtr count, parse_expression(in, state));
-    expr->operands.push_back(std::move(count));
+    expr->operands.push_back(make_word_expr(Expr::Kind::kNumber, {"1", expr->at}));
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
   } else if (function != "extract" && in.take_words("from")) {
     expr->has_last = true;
-    WEIR_TRY(ExprPtr second, parse_expression(in, state));
-    expr->operands.push_back(std::move(second));
-    if (function == "substring" && in.take_words("for")) {
-      WEIR_TRY(ExprPtr third, parse_expression(in, state));
-      expr->operands.push_back(std::move(third));
-    }
-  } else {
-    while (!expr->has_last && in.take_symbol(",")) {
-      WEIR_TRY(ExprPtr next, parse_expression(in, state));
-      expr->operands.push_back(std::move(next));
-    }
+    WEIR_CHECK(parse_operand_of(in, state, *expr));
+    if (function == "substring" && in.take_words("for")) WEIR_CHECK(parse_operand_of(in, state, *expr));
+  } else if (!expr->has_last && in.take_symbol(",")) {
+    WEIR_CHECK(parse_expression_list(in, state, expr->operands));
   }
   WEIR_CHECK(in.expect_symbol(")"));
   return finish_expr(in, std::move(expr));
@@ -238,7 +206,7 @@ Result<ExprPtr> parse_call_argument(TokenStream& in, ParseState& state) {
   } else {
     return parse_expression(in, state);
   }
-  WEIR_TRY(expr->operands.emplace_back(), parse_expression(in, state));
+  WEIR_CHECK(parse_operand_of(in, state, *expr));
   return finish_expr(in, std::move(expr));
 }
 
@@ -247,8 +215,7 @@ Result<ExprPtr> parse_call(TokenStream& in, ParseState& state) {
   if (name.is_word("extract") || name.is_word("substring") || name.is_word("position") || name.is_word("trim") ||
       name.is_word("overlay"))
     return parse_special_call(in, state);
-  ExprPtr expr = make_expr(Expr::Kind::kCall, name.at);
-  expr->words.push_back(identifier_of(in.take()));
+  ExprPtr expr = make_word_expr(Expr::Kind::kCall, identifier_of(in.take()));
   in.take();
   if (in.take_symbol("*")) {
     expr->has_first = true;
@@ -267,8 +234,7 @@ Result<ExprPtr> parse_call(TokenStream& in, ParseState& state) {
 }
 
 Result<ExprPtr> parse_column_reference(TokenStream& in, ParseState& state) {
-  ExprPtr expr = make_expr(Expr::Kind::kName, in.peek().at);
-  expr->words.push_back(identifier_of(in.take()));
+  ExprPtr expr = make_word_expr(Expr::Kind::kName, identifier_of(in.take()));
   while (in.take_symbol(".")) {
     if (in.take_symbol("*")) {
       expr->kind = Expr::Kind::kStar;
@@ -293,12 +259,10 @@ Result<ExprPtr> parse_column_reference(TokenStream& in, ParseState& state) {
 }
 
 Result<ExprPtr> parse_cast(TokenStream& in, ParseState& state) {
-  ExprPtr expr = make_expr(Expr::Kind::kCast, in.peek().at);
-  expr->has_first = in.is_at("try_cast");
-  expr->words.push_back(identifier_of(in.take()));
+  ExprPtr expr = make_word_expr(Expr::Kind::kCast, identifier_of(in.take()));
+  expr->has_first = expr->words[0].text == "try_cast";
   WEIR_CHECK(in.expect_symbol("("));
-  WEIR_TRY(ExprPtr value, parse_expression(in, state));
-  expr->operands.push_back(std::move(value));
+  WEIR_CHECK(parse_operand_of(in, state, *expr));
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(expr->type, parse_type_name(in));
   if (!expr->is_try_cast()) WEIR_CHECK(parse_interval_fields(in, expr->type));
@@ -322,8 +286,7 @@ bool is_at_typed_literal(const TokenStream& in) {
 
 // INTERVAL '5 minutes', INTERVAL '5' MINUTE, DATE '2026-01-01'.
 Result<ExprPtr> parse_typed_literal(TokenStream& in) {
-  ExprPtr expr = make_expr(Expr::Kind::kCast, in.peek().at);
-  expr->words.push_back(identifier_of(in.peek()));
+  ExprPtr expr = make_word_expr(Expr::Kind::kCast, identifier_of(in.peek()));
   WEIR_TRY(expr->type, parse_type_name(in));
   expr->has_last = !expr->type.parameters.empty();
   if (in.peek().kind != TokenKind::kString) return in.unexpected("the value in single quotes");
@@ -340,17 +303,14 @@ Result<ExprPtr> parse_operand(TokenStream& in, ParseState& state) {
   ExprPtr expr;
   if (first.is_word("not")) {
     expr = make_expr(Expr::Kind::kNot, in.take().at);
-    WEIR_TRY(ExprPtr inner, parse_expression(in, state, kNotLevel));
-    expr->operands.push_back(std::move(inner));
+    WEIR_CHECK(parse_operand_of(in, state, *expr, kNotLevel));
     return finish_expr(in, std::move(expr));
   }
   if (first.kind == TokenKind::kSymbol && std::string_view("+-~!@#^&|`?/%<>=").contains(first.text[0]) && first.text != "=>") {
     if (first.text != "+" && first.text != "-" && first.text != "~" && first.text != "@") return in.unexpected("a value");
-    expr = make_expr(Expr::Kind::kPrefix, first.at);
-    expr->words.push_back(identifier_of(in.take()));
-    WEIR_TRY(ExprPtr inner,
-             parse_expression(in, state, expr->words[0].text == "+" || expr->words[0].text == "-" ? kSignLevel : kSumLevel));
-    expr->operands.push_back(std::move(inner));
+    expr = make_word_expr(Expr::Kind::kPrefix, identifier_of(in.take()));
+    WEIR_CHECK(
+        parse_operand_of(in, state, *expr, expr->words[0].text == "+" || expr->words[0].text == "-" ? kSignLevel : kSumLevel));
     return finish_expr(in, std::move(expr));
   }
   const bool is_in_parentheses = first.is_symbol("(");
@@ -382,12 +342,8 @@ Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr)
       ExprPtr element = make_expr(Expr::Kind::kCall, expr->at);
       element->words.push_back({"[]", in.take().at});
       element->operands.push_back(std::move(expr));
-      WEIR_TRY(ExprPtr index, parse_expression(in, state));
-      element->operands.push_back(std::move(index));
-      if (in.take_symbol(":")) {
-        WEIR_TRY(ExprPtr last, parse_expression(in, state));
-        element->operands.push_back(std::move(last));
-      }
+      WEIR_CHECK(parse_operand_of(in, state, *element));
+      if (in.take_symbol(":")) WEIR_CHECK(parse_operand_of(in, state, *element));
       if (!in.take_symbol("]")) return in.unexpected("\"]\"");
       WEIR_TRY(expr, finish_expr(in, std::move(element)));
     } else if (in.is_at("collate")) {
@@ -409,8 +365,7 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
     if (in.text().parameters() == nullptr || state.endpoint != nullptr)
       return in.error_at(here, SqlState::kUndefinedParameter, "parameters are not allowed in this statement",
                          "use a literal value");
-    ExprPtr expr = make_expr(Expr::Kind::kParameter, here.at);
-    expr->words.push_back({std::string(in.text().at(here.at).substr(1)), here.at});
+    ExprPtr expr = make_word_expr(Expr::Kind::kParameter, {std::string(in.text().at(here.at).substr(1)), here.at});
     in.take();
     return finish_expr(in, std::move(expr));
   }
@@ -432,8 +387,7 @@ Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
                                         "current_role", "current_catalog", "current_schema"};
   const bool is_self = std::ranges::any_of(kSelf, [&](std::string_view word) { return here.is_word(word); });
   if (is_self && !in.peek(1).is_symbol("(")) {  // functions without parentheses
-    ExprPtr expr = make_expr(Expr::Kind::kCall, here.at);
-    expr->words.push_back(identifier_of(in.take()));
+    ExprPtr expr = make_word_expr(Expr::Kind::kCall, identifier_of(in.take()));
     return finish_expr(in, std::move(expr));
   }
   if (here.is_word("cast") || (here.is_word("try_cast") && in.peek(1).is_symbol("("))) return parse_cast(in, state);

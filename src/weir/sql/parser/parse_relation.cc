@@ -17,16 +17,6 @@ namespace {
 
 constexpr size_t kRelationsMax = 100;  // in one join
 
-Relation join_of(Relation left, Relation right, Join join) {
-  const Span at{left.at.begin, right.at.end};
-  join.left = std::move(left);
-  join.right = std::move(right);
-  Relation both;
-  both.join = std::make_shared<Join>(std::move(join));
-  both.at = at;
-  return both;
-}
-
 // Whether the parenthesis that `tokens` begin with encloses a query, as in ((SELECT 1) UNION SELECT 2), and not a join, as in
 // ((SELECT 1) AS a JOIN b ON ...). What follows each of the leading inner parentheses decides.
 bool begins_subquery(std::span<const Token> tokens) {
@@ -76,8 +66,7 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFun
   if (in.is_at("table"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink syntax and are not supported", example);
   if (in.is_at_symbol("(")) {
-    WEIR_TRY(Select query, parse_subquery(in, state));
-    relation.query = std::make_unique<Select>(std::move(query));
+    WEIR_TRY(relation.query, parse_subquery(in, state));
   } else {
     WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
     WEIR_CHECK(parse_column_clauses(in, relation));
@@ -88,12 +77,7 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFun
                        "use the column name alone");
   if (in.peek(1).kind == TokenKind::kString)
     return in.error_at(in.peek(), SqlState::kSyntaxError, "missing event time column", example);
-  WEIR_TRY(relation.time_column, in.expect_name("the event time column"));
-  while (in.take_symbol(".")) {  // a nested field
-    WEIR_TRY(const Identifier field, in.expect_name("a field"));
-    relation.time_column.text += "." + field.text;
-    relation.time_column.at.end = field.at.end;
-  }
+  WEIR_TRY(relation.time_column, parse_field_path(in, "the event time column"));
   WEIR_CHECK(in.expect_symbol(","));
   if (syntax_of(function).has_slide) {
     WEIR_TRY(relation.slide, parse_expression(in, state));
@@ -148,8 +132,7 @@ Result<void> parse_as_of(TokenStream& in, ParseState& state, Relation& relation)
   if (!relation.is_system_time && !is_at_as_of(in)) return {};
   WEIR_CHECK(in.expect_words("as of"));
   if (in.is_at("proctime") && in.peek(1).is_symbol("(") && in.peek(2).is_symbol(")")) {
-    ExprPtr now = make_expr(Expr::Kind::kCall, in.peek().at);
-    now->words.push_back({"now", in.peek().at});
+    ExprPtr now = make_word_expr(Expr::Kind::kCall, {"now", in.peek().at});
     in.skip(3);
     WEIR_TRY(relation.as_of, finish_expr(in, std::move(now)));
     return {};
@@ -167,8 +150,7 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
       WEIR_TRY(relation, parse_parenthesized_join(in, state));
       return relation;
     }
-    WEIR_TRY(Select query, parse_subquery(in, state));
-    relation.query = std::make_unique<Select>(std::move(query));
+    WEIR_TRY(relation.query, parse_subquery(in, state));
     relation.is_lateral = is_lateral;
   } else if (const std::optional<WindowFunction> function = window_function_at(in)) {
     WEIR_TRY(relation, parse_time_window(in, state, *function));
@@ -203,12 +185,8 @@ Result<void> parse_join_condition(TokenStream& in, ParseState& state, Join& join
   if (is_cross || join.is_natural) return {};
   if (join.is_as_of && !in.is_at("on")) return in.unexpected("ON a.key = b.key AND a.time >= b.time");
   if (in.take_words("using")) {
-    WEIR_CHECK(in.expect_symbol("("));
-    do {
-      WEIR_TRY(Identifier column, in.expect_name("a column that both relations have"));
-      join.using_columns.push_back(std::move(column));
-    } while (in.take_symbol(","));
-    return in.expect_list_end();
+    WEIR_TRY(join.using_columns, in.expect_name_list("a column that both relations have"));
+    return {};
   }
   if (!in.take_words("on")) return in.unexpected("ON condition, or USING (column, ...)");
   WEIR_TRY(join.condition, parse_expression(in, state));
@@ -254,6 +232,16 @@ Result<Relation> parse_joined_relation(TokenStream& in, ParseState& state) {
 
 }  // namespace
 
+Relation join_of(Relation left, Relation right, Join join) {
+  const Span at{left.at.begin, right.at.end};
+  join.left = std::move(left);
+  join.right = std::move(right);
+  Relation both;
+  both.join = std::make_shared<Join>(std::move(join));
+  both.at = at;
+  return both;
+}
+
 Result<Relation> parse_from_list(TokenStream& in, ParseState& state) {
   WEIR_TRY(Relation all, parse_joined_relation(in, state));
   for (size_t count = 1; in.is_at_symbol(","); ++count) {
@@ -270,14 +258,8 @@ Result<Relation> parse_from_list(TokenStream& in, ParseState& state) {
 }
 
 Result<std::vector<Identifier>> parse_column_names(TokenStream& in) {
-  std::vector<Identifier> names;
-  if (!in.take_symbol("(")) return names;
-  do {
-    WEIR_TRY(Identifier column, in.expect_name("a column name"));
-    names.push_back(std::move(column));
-  } while (in.take_symbol(","));
-  WEIR_CHECK(in.expect_list_end());
-  return names;
+  if (!in.is_at_symbol("(")) return {};
+  return in.expect_name_list("a column name");
 }
 
 Result<std::optional<Identifier>> parse_alias(TokenStream& in) {

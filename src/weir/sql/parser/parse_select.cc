@@ -28,8 +28,7 @@ Result<void> parse_with_clause(TokenStream& in, ParseState& state, std::vector<N
     if (!in.take_words("materialized")) in.take_words("not materialized");
     if (!in.is_at_symbol("(")) return in.unexpected("(SELECT ...)");
     if (recursive_at) state.with_names.push_back(one.name.text);
-    WEIR_TRY(Select inner, parse_subquery(in, state));
-    one.query = std::make_unique<Select>(std::move(inner));
+    WEIR_TRY(one.query, parse_subquery(in, state));
     if (recursive_at) {  // only for QueryPlanner::plan_recursion()
       std::vector<SetPart> parts = std::move(one.query->parts);
       if (state.is_stored_query || parts.size() != 2 || parts[1].operation != SetOperation::kUnion || !one.query->with.empty() ||
@@ -54,10 +53,7 @@ Result<Select> parse_values(TokenStream& in, ParseState& state) {
   do {
     WEIR_CHECK(in.expect_symbol("("));
     std::vector<ExprPtr> row;
-    do {
-      WEIR_TRY(ExprPtr value, parse_expression(in, state));
-      row.push_back(std::move(value));
-    } while (in.take_symbol(","));
+    WEIR_CHECK(parse_expression_list(in, state, row));
     WEIR_CHECK(in.expect_list_end());
     if (!query.rows.empty() && row.size() != query.rows.front().size()) {
       return in.text().error_at(row.back()->at, SqlState::kSyntaxError, "VALUES lists must all be the same length",
@@ -81,18 +77,13 @@ Result<Select> parse_select(TokenStream& in, ParseState& state) {
   if (query.is_distinct && in.take_words("on")) {
     query.is_distinct = false;
     WEIR_CHECK(in.expect_symbol("("));
-    do {
-      WEIR_TRY(ExprPtr by, parse_expression(in, state));
-      query.distinct_on.push_back(std::move(by));
-    } while (in.take_symbol(","));
+    WEIR_CHECK(parse_expression_list(in, state, query.distinct_on));
     WEIR_CHECK(in.expect_list_end());
   } else if (!query.is_distinct) {
     in.take_words("all");
   }
   if (in.is_at("from") && state.depth > 0 && state.depth == state.exists_depth) {  // EXISTS (SELECT FROM a): any column will do
-    SelectItem any{.value = make_expr(Expr::Kind::kNumber, in.peek().at)};
-    any.value->words.push_back({.text = "1", .at = in.peek().at});
-    query.items.push_back(std::move(any));
+    query.items.push_back({.value = make_word_expr(Expr::Kind::kNumber, {"1", in.peek().at})});
   } else {
     do {
       WEIR_TRY(SelectItem item, parse_select_item(in, state));
@@ -130,8 +121,9 @@ Result<Select> parse_set_operation(TokenStream& in, ParseState& state, SetOperat
   const bool is_product = strongest == SetOperation::kIntersect;
   const auto part = [&]() -> Result<Select> {
     if (!is_product) return parse_set_operation(in, state, SetOperation::kIntersect);
-    if (in.is_at_symbol("(")) return parse_subquery(in, state);
-    return in.is_at("values") ? parse_values(in, state) : parse_select(in, state);
+    if (!in.is_at_symbol("(")) return in.is_at("values") ? parse_values(in, state) : parse_select(in, state);
+    WEIR_TRY(const std::unique_ptr<Select> inner, parse_subquery(in, state));
+    return std::move(*inner);
   };
   const Span begin = in.peek().at;
   WEIR_TRY(Select first, part());
@@ -167,8 +159,7 @@ Result<Select> parse_set_operation(TokenStream& in, ParseState& state, SetOperat
 Result<ExprPtr> parse_fetch_first(TokenStream& in, ParseState& state) {
   in.take();
   if (!in.take_words("first")) WEIR_CHECK(in.expect_words("next"));
-  ExprPtr count = make_expr(Expr::Kind::kNumber, in.peek().at);
-  count->words.push_back({"1", in.peek().at});
+  ExprPtr count = make_word_expr(Expr::Kind::kNumber, {"1", in.peek().at});
   if (!in.is_at("row") && !in.is_at("rows")) {
     WEIR_TRY(count, parse_expression(in, state, kOperatorLevel));
   }
@@ -213,7 +204,7 @@ Result<void> parse_order_and_limit(TokenStream& in, ParseState& state, Select& q
 bool is_at_query(const TokenStream& in) { return in.is_at("select") || in.is_at("with") || in.is_at("values"); }
 
 // A query in parentheses.
-Result<Select> parse_subquery(TokenStream& in, ParseState& state) {
+Result<std::unique_ptr<Select>> parse_subquery(TokenStream& in, ParseState& state) {
   if (state.depth >= kDepthMax) {
     return in.error_at(in.peek(), SqlState::kStatementTooComplex,
                        fmt::format("queries are nested more than {} levels deep", kDepthMax), "move the inner query to a view");
@@ -221,11 +212,11 @@ Result<Select> parse_subquery(TokenStream& in, ParseState& state) {
   in.take();
   ++state.depth;
   const bool allowed_now = std::exchange(state.allows_now, false);
-  Result<Select> inner = parse_query(in, state);
+  WEIR_TRY(Select inner, parse_query(in, state));
   state.allows_now = allowed_now;
   --state.depth;
-  if (inner) WEIR_CHECK(in.expect_symbol(")"));
-  return inner;
+  WEIR_CHECK(in.expect_symbol(")"));
+  return std::make_unique<Select>(std::move(inner));
 }
 
 Result<Select> parse_query(TokenStream& in, ParseState& state) {

@@ -1,13 +1,11 @@
 #include "weir/sql/parser/grammar.h"
-#include "weir/sql/parser/state_clauses.h"
 
 namespace weir::sql {
 
 // CREATE SINK name {FROM relation | AS SELECT ...} WITH (topic = '...'). EMIT ON WINDOW CLOSE may precede or follow WITH.
 Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateSinkStatement sink;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  sink.creation = creation;
+  WEIR_TRY(sink.creation, parse_if_not_exists(in, creation));
   WEIR_TRY(sink.name, parse_object_name(in, "a sink name"));
   if (in.take_words("from")) {
     const Span begin = in.peek().at;
@@ -29,7 +27,7 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   WEIR_TRY(sink.emit_on_window_close, parse_emit_on_window_close(in));
   sink.options_at = in.peek().at;
   state.expected_next = "WITH (topic = '...') or end of statement";
-  if (!in.take_words("with")) return sink;
+  if (!in.is_at("with")) return sink;
   WEIR_TRY(sink.options, parse_options(in, "connector, topic, format, partitions, transactional, ttl, allowed_lateness"));
   if (!sink.emit_on_window_close) {
     WEIR_TRY(sink.emit_on_window_close, parse_emit_on_window_close(in));

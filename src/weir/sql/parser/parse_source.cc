@@ -106,17 +106,6 @@ class SourceColumnParser {
   size_t closed_brackets_ = 0;  // consumed, but not yet matched with their ROW
 };
 
-// A column, or a field as in bid.at. The result is the name of the field's column.
-Result<Identifier> parse_watermark_column(TokenStream& in) {
-  WEIR_TRY(Identifier name, in.expect_name("a column"));
-  while (in.take_symbol(".")) {
-    WEIR_TRY(const Identifier field, in.expect_name("a field"));
-    name.text += "." + field.text;
-    name.at = in.since(name.at);
-  }
-  return name;
-}
-
 Result<void> parse_source_elements(TokenStream& in, ParseState& state, CreateSourceStatement& source) {
   WEIR_CHECK(in.expect_symbol("("));
   do {
@@ -143,7 +132,7 @@ Result<void> parse_watermark(TokenStream& in, ParseState& state, std::optional<W
     return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "multiple WATERMARK clauses not allowed",
                        "remove one of them");
   WatermarkClause& clause = watermark.emplace();
-  WEIR_TRY(clause.column, parse_watermark_column(in));
+  WEIR_TRY(clause.column, parse_field_path(in, "a column"));
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(clause.value, parse_expression(in, state));
   return {};
@@ -151,18 +140,18 @@ Result<void> parse_watermark(TokenStream& in, ParseState& state, std::optional<W
 
 Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateSourceStatement source;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  source.creation = creation;
+  WEIR_TRY(source.creation, parse_if_not_exists(in, creation));
   WEIR_TRY(source.name, parse_object_name(in, "a source name"));
   if (!in.is_at("with")) WEIR_CHECK(parse_source_elements(in, state, source));
   source.options_at = in.peek().at;
-  if (!in.take_words("with")) return in.unexpected("WITH (topic = '...', format = 'json')");
+  if (!in.is_at("with")) return in.unexpected("WITH (topic = '...', format = 'json')");
   WEIR_TRY(source.options, parse_options(in, "topic, format, time_unit"));
   return source;
 }
 
 Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples) {
   std::vector<Option> options;
+  if (!in.take_words("with")) return options;
   WEIR_CHECK(in.expect_symbol("("));
   do {
     Option option;

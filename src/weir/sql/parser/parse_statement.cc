@@ -6,7 +6,6 @@
 #include "weir/base/text.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/nearest.h"
-#include "weir/sql/parser/state_clauses.h"
 #include "weir/sql/parser/unsupported_syntax.h"
 
 namespace weir::sql {
@@ -21,6 +20,12 @@ constexpr KindWords kKinds[] = {
     {"source", "sources"},     {"table", "tables"},      {"view", "views"},    {"materialized view", "materialized views"},
     {"alert", "alerts"},       {"sink", "sinks"},        {"index", "indexes"}, {"dashboard", "dashboards"},
     {"function", "functions"}, {"endpoint", "endpoints"}};
+
+template <typename Kind>
+Result<Statement> as_statement(Result<Kind> parsed) {
+  if (!parsed) return fail(std::move(parsed).error());
+  return Statement{.what = std::move(*parsed)};
+}
 
 Result<Statement> parse_drop(TokenStream& in) {
   ParseState no_topics;
@@ -43,9 +48,7 @@ Result<Statement> parse_drop(TokenStream& in) {
     return in.error_at(in.peek(), SqlState::kSyntaxError, "CASCADE and FORCE cannot be combined",
                        "CASCADE drops dependent objects, and FORCE stops them");
   drop.is_forced = drop.kind != "schema" && in.take_words("force");
-  Statement statement;
-  statement.what = std::move(drop);
-  return statement;
+  return Statement{.what = std::move(drop)};
 }
 
 bool is_at_pause(const TokenStream& in) {
@@ -97,9 +100,7 @@ Result<Statement> parse_pause(TokenStream& in) {
   change.is_resume = in.take_words("resume");
   if (!change.is_resume) WEIR_CHECK(in.expect_words("pause"));
   if (change.is_resume && in.take_words("from")) WEIR_CHECK(parse_resume_position(in, change));
-  Statement statement;
-  statement.what = std::move(change);
-  return statement;
+  return Statement{.what = std::move(change)};
 }
 
 Result<Statement> parse_alter_warning(TokenStream& in) {
@@ -110,9 +111,7 @@ Result<Statement> parse_alter_warning(TokenStream& in) {
   } while (in.take_symbol(","));
   change.is_reopen = in.take_words("reopen");
   if (!change.is_reopen && !in.take_words("acknowledge")) return in.unexpected("ACKNOWLEDGE or REOPEN");
-  Statement statement;
-  statement.what = std::move(change);
-  return statement;
+  return Statement{.what = std::move(change)};
 }
 
 // By VersionAction.
@@ -138,9 +137,7 @@ Result<Statement> parse_version_change(TokenStream& in, VersionAction action) {
   change.if_exists = in.take_words("if exists");
   WEIR_TRY(change.name, parse_object_name(in, "a name"));
   WEIR_CHECK(in.expect_words(kVersionActionWords[static_cast<size_t>(action)]));
-  Statement statement;
-  statement.what = std::move(change);
-  return statement;
+  return Statement{.what = std::move(change)};
 }
 
 Result<Statement> parse_refresh(TokenStream& in) {
@@ -149,9 +146,7 @@ Result<Statement> parse_refresh(TokenStream& in) {
   refresh.if_exists = in.take_words("if exists");
   WEIR_TRY(refresh.name, parse_object_name(in, "a source name"));
   in.take();
-  Statement statement;
-  statement.what = std::move(refresh);
-  return statement;
+  return Statement{.what = std::move(refresh)};
 }
 
 bool is_at_owner_change(const TokenStream& in) {
@@ -190,9 +185,7 @@ Result<Statement> parse_owner_change(TokenStream& in) {
     WEIR_CHECK(in.expect_words("to"));
   }
   WEIR_TRY(change.to, parse_user_name(in));
-  Statement statement;
-  statement.what = std::move(change);
-  return statement;
+  return Statement{.what = std::move(change)};
 }
 
 Result<Statement> parse_show(TokenStream& in, ParseState& state) {
@@ -228,9 +221,7 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
   } else {
     WEIR_TRY(show.kind, parse_object_kind(in, true));
   }
-  Statement statement;
-  statement.what = std::move(show);
-  return statement;
+  return Statement{.what = std::move(show)};
 }
 
 Result<Statement> parse_describe(TokenStream& in, ParseState& state) {
@@ -238,9 +229,7 @@ Result<Statement> parse_describe(TokenStream& in, ParseState& state) {
   ShowStatement show;
   show.is_describe = true;
   WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
-  Statement statement;
-  statement.what = std::move(show);
-  return statement;
+  return Statement{.what = std::move(show)};
 }
 
 // SUBSCRIBE [TO] {relation | query} [WITH (snapshot = false)]
@@ -258,20 +247,15 @@ Result<Statement> parse_subscribe(TokenStream& in, ParseState& state) {
     all.value = make_expr(Expr::Kind::kStar, subscribe.view.at);
     all.value->has_last = true;
   }
-  if (in.take_words("with")) {
-    WEIR_TRY(subscribe.options, parse_options(in, "snapshot"));
-  }
-  Statement statement;
-  statement.what = std::move(subscribe);
-  return statement;
+  WEIR_TRY(subscribe.options, parse_options(in, "snapshot"));
+  return Statement{.what = std::move(subscribe)};
 }
 
 // CREATE INDEX [IF NOT EXISTS] [name] ON view [USING btree] (column, ...)
 Result<CreateIndexStatement> parse_create_index(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateIndexStatement index;
   in.take_words("concurrently");  // an index never blocks its view
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  index.creation = creation;
+  WEIR_TRY(index.creation, parse_if_not_exists(in, creation));
   index.name.at = in.peek().at;
   if (!in.is_at("on")) {
     WEIR_TRY(index.name, parse_object_name(in, "an index name or ON"));
@@ -296,6 +280,33 @@ Result<CreateIndexStatement> parse_create_index(TokenStream& in, ParseState& sta
   if (in.is_at("where"))
     return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "partial indexes are not supported", "remove the WHERE clause");
   return index;
+}
+
+Result<CreateViewStatement> parse_create_view(TokenStream& in, ParseState& state, CreateMode creation, bool is_materialized) {
+  CreateViewStatement view;
+  view.is_materialized = is_materialized;
+  WEIR_TRY(view.creation, parse_if_not_exists(in, creation));
+  WEIR_TRY(view.name, parse_object_name(in, "a view name"));
+  WEIR_TRY(view.column_names, parse_column_names(in));
+  if (in.is_at("with") && !view.is_materialized && in.peek(2).is_word("security_barrier"))
+    return in.error_at(in.peek(2), SqlState::kFeatureNotSupported, "security_barrier is not supported",
+                       "a reader of a plain view needs access to its inputs; share a materialized view instead");
+  if (in.is_at("with") && !view.is_materialized)
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "view options are not supported",
+                       "a plain view has no state; set them on the materialized view, sink or alert that reads it");
+  WEIR_TRY(view.options, parse_options(in, "ttl, allowed_lateness"));
+  WEIR_CHECK(in.expect_words("as"));
+  if (!view.is_materialized) state.clock_error = &view.clock_error;
+  Result<Select> query = parse_query(in, state);
+  state.clock_error = nullptr;
+  WEIR_TRY(view.query, std::move(query));
+  if (view.is_materialized) {
+    WEIR_TRY(view.emit_on_window_close, parse_emit_on_window_close(in));
+  }
+  if (in.is_at("with") && in.peek(1).is_symbol("("))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, "WITH (...) cannot follow the query of a view",
+                       "write the options before AS: CREATE MATERIALIZED VIEW name WITH (ttl = '30 days') AS SELECT ...");
+  return view;
 }
 
 }  // namespace
@@ -325,7 +336,7 @@ Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in) {
 
 Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
-  if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
+  if (is_at_query(in) || in.is_at_symbol("(")) return as_statement(parse_ad_hoc_query(in, state));
   if (is_at_access_statement(in)) return parse_access_statement(in);
   if (in.is_at("alter") && in.peek(1).is_word("job")) return parse_move_job(in);
   if (in.take_words("alter warning")) return parse_alter_warning(in);
@@ -347,7 +358,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.is_at("refresh")) return parse_refresh_view(in);
   if (in.is_at("truncate")) return parse_truncate(in, state);
   if (in.is_at("copy")) return parse_copy_from(in, state);
-  if (in.is_at("insert")) return parse_insert(in, state);
+  if (in.is_at("insert")) return as_statement(parse_insert(in, state));
   if (in.is_at("update") || in.is_at("delete")) return parse_update(in, state);
   if (in.is_at("drop")) return parse_drop(in);
   if (in.is_at("show")) return parse_show(in, state);
@@ -362,81 +373,38 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
 }
 
 // An ad hoc query, which may omit FROM and use the current time.
-Result<Statement> parse_ad_hoc_query(TokenStream& in, ParseState& state) {
-  SelectStatement ad_hoc_query;
+Result<SelectStatement> parse_ad_hoc_query(TokenStream& in, ParseState& state) {
   state.is_stored_query = false;
-  Result<Select> asked = parse_query(in, state);
+  WEIR_TRY(Select query, parse_query(in, state));
   state.is_stored_query = true;
-  if (!asked) return fail(asked.error());
-  ad_hoc_query.query = std::move(*asked);
-  Statement statement;
-  statement.what = std::move(ad_hoc_query);
-  return statement;
+  return SelectStatement{std::move(query)};
 }
 
-Result<void> parse_if_not_exists(TokenStream& in, CreateMode& creation) {
-  if (!in.is_at("if")) return {};
+Result<CreateMode> parse_if_not_exists(TokenStream& in, CreateMode creation) {
+  if (!in.is_at("if")) return creation;
   if (creation == CreateMode::kOrReplace)
     return in.error_at(in.peek(), SqlState::kSyntaxError, "OR REPLACE and IF NOT EXISTS cannot be used together",
                        "remove one of them");
   in.take();
-  creation = CreateMode::kIfNotExists;
-  return in.expect_words("not exists");
+  WEIR_CHECK(in.expect_words("not exists"));
+  return CreateMode::kIfNotExists;
 }
 
 Result<Statement> parse_create(TokenStream& in, ParseState& state) {
   in.take();
-  Statement statement;
-  CreateMode creation = in.take_words("or replace") ? CreateMode::kOrReplace : CreateMode::kPlain;
+  const CreateMode creation = in.take_words("or replace") ? CreateMode::kOrReplace : CreateMode::kPlain;
   if (const UnsupportedSyntax* known = unsupported_object_kind(in.rest()))
     return in.error_at(in.peek(), known->state, known->summary, known->hint);
   WEIR_TRY(const std::string kind, parse_object_kind(in, false));
-  if (kind == "source") {
-    WEIR_TRY(statement, parse_any_source(in, state, creation));
-  } else if (kind == "table") {
-    return parse_create_table(in, state, creation);
-  } else if (kind == "sink") {
-    WEIR_TRY(statement.what, parse_create_sink(in, state, creation));
-  } else if (kind == "alert") {
-    WEIR_TRY(statement.what, parse_create_alert(in, state, creation));
-  } else if (kind == "dashboard") {
-    WEIR_TRY(statement.what, parse_create_dashboard(in, state, creation));
-  } else if (kind == "endpoint") {
-    WEIR_TRY(statement.what, parse_create_endpoint(in, state, creation));
-  } else if (kind == "function") {
-    WEIR_TRY(statement.what, parse_create_function(in, creation));
-  } else if (kind == "index") {
-    WEIR_TRY(statement.what, parse_create_index(in, state, creation));
-  } else {
-    CreateViewStatement view;
-    view.is_materialized = kind != "view";
-    WEIR_CHECK(parse_if_not_exists(in, creation));
-    view.creation = creation;
-    WEIR_TRY(view.name, parse_object_name(in, "a view name"));
-    WEIR_TRY(view.column_names, parse_column_names(in));
-    if (in.is_at("with") && !view.is_materialized && in.peek(2).is_word("security_barrier"))
-      return in.error_at(in.peek(2), SqlState::kFeatureNotSupported, "security_barrier is not supported",
-                         "a reader of a plain view needs access to its inputs; share a materialized view instead");
-    if (in.is_at("with") && !view.is_materialized)
-      return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "view options are not supported",
-                         "a plain view has no state; set them on the materialized view, sink or alert that reads it");
-    if (in.take_words("with")) {
-      WEIR_TRY(view.options, parse_options(in, "ttl, allowed_lateness"));
-    }
-    WEIR_CHECK(in.expect_words("as"));
-    if (!view.is_materialized) state.clock_error = &view.clock_error;
-    Result<Select> query = parse_query(in, state);
-    state.clock_error = nullptr;
-    WEIR_TRY(view.query, std::move(query));
-    if (view.is_materialized) {
-      WEIR_TRY(view.emit_on_window_close, parse_emit_on_window_close(in));
-    }
-    if (in.is_at("with") && in.peek(1).is_symbol("("))
-      return in.error_at(in.peek(), SqlState::kSyntaxError, "WITH (...) cannot follow the query of a view",
-                         "write the options before AS: CREATE MATERIALIZED VIEW name WITH (ttl = '30 days') AS SELECT ...");
-    statement.what = std::move(view);
-  }
-  return statement;
+  if (kind == "source") return parse_any_source(in, state, creation);
+  if (kind == "table") return parse_create_table(in, state, creation);
+  if (kind == "sink") return as_statement(parse_create_sink(in, state, creation));
+  if (kind == "alert") return as_statement(parse_create_alert(in, state, creation));
+  if (kind == "dashboard") return as_statement(parse_create_dashboard(in, state, creation));
+  if (kind == "endpoint") return as_statement(parse_create_endpoint(in, state, creation));
+  if (kind == "function") return as_statement(parse_create_function(in, creation));
+  if (kind == "index") return as_statement(parse_create_index(in, state, creation));
+  return as_statement(parse_create_view(in, state, creation, kind != "view"));
 }
 
 }  // namespace weir::sql

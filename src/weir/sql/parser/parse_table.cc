@@ -46,15 +46,11 @@ Result<Statement> parse_table_query(TokenStream& in, ParseState& state, Identifi
   table.name = std::move(name);
   table.if_not_exists = creation == CreateMode::kIfNotExists;
   WEIR_TRY(table.column_names, parse_column_names(in));
-  if (in.take_words("with")) {
-    WEIR_TRY(table.options, parse_options(in, "topic, partitions, append_only"));
-  }
+  WEIR_TRY(table.options, parse_options(in, "topic, partitions, append_only"));
   WEIR_CHECK(in.expect_words("as"));
-  WEIR_TRY(Statement statement, parse_ad_hoc_query(in, state));
-  table.query = std::move(std::get<SelectStatement>(statement.what));
+  WEIR_TRY(table.query, parse_ad_hoc_query(in, state));
   table.has_data = in.take_words("with data") || !in.take_words("with no data");
-  statement.what = std::move(table);
-  return statement;
+  return Statement{.what = std::move(table)};
 }
 
 // Completes the query for the rows that `update` changes.
@@ -77,19 +73,11 @@ Statement finish_update(const TokenStream& in, UpdateStatement update, Span begi
   if (others) {
     // As in PostgreSQL, a row that joins several rows is changed once.
     for (const char* const name : {"_partition", "_offset"}) query.distinct_on.push_back(of_table(Expr::Kind::kName, name));
-    Relation both;
-    both.at = {query.from.at.begin, others->at.end};
-    both.join = std::make_shared<Join>();
-    both.join->is_comma_join = true;
-    both.join->at = others->at;
-    both.join->left = std::move(query.from);
-    both.join->right = std::move(*others);
-    query.from = std::move(both);
+    Join pairs{.is_comma_join = true, .at = others->at};
+    query.from = join_of(std::move(query.from), std::move(*others), std::move(pairs));
   }
   query.at = in.since(begin);
-  Statement statement;
-  statement.what = std::move(update);
-  return statement;
+  return Statement{.what = std::move(update)};
 }
 
 Result<void> parse_set_list(TokenStream& in, ParseState& state, std::vector<Identifier>& columns,
@@ -214,20 +202,15 @@ Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const I
     key.push_back(*column);
     return {};
   }
-  WEIR_CHECK(in.expect_symbol("("));
-  do {
-    WEIR_TRY(Identifier name, in.expect_name("a column"));
-    key.push_back(std::move(name));
-  } while (in.take_symbol(","));
-  return in.expect_list_end();
+  WEIR_TRY(key, in.expect_name_list("a column"));
+  return {};
 }
 
 Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateTableStatement table;
-  WEIR_CHECK(parse_if_not_exists(in, creation));
-  table.creation = creation;
+  WEIR_TRY(table.creation, parse_if_not_exists(in, creation));
   WEIR_TRY(table.name, parse_object_name(in, "a table name"));
-  if (is_at_table_query(in)) return parse_table_query(in, state, std::move(table.name), creation);
+  if (is_at_table_query(in)) return parse_table_query(in, state, std::move(table.name), table.creation);
   WEIR_CHECK(in.expect_symbol("("));
   do {
     if (in.is_at("watermark") && in.peek(1).is_word("for")) {
@@ -252,14 +235,9 @@ Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateM
   } while (in.take_symbol(","));
   WEIR_CHECK(in.expect_list_end());
   table.options_at = in.peek().at;
-  state.expected_next = "WITH (topic = '...') or end of statement";
-  if (in.take_words("with")) {
-    WEIR_TRY(table.options, parse_options(in, "topic, format, partitions"));
-    state.expected_next = "\";\" or end of input";
-  }
-  Statement statement;
-  statement.what = std::move(table);
-  return statement;
+  WEIR_TRY(table.options, parse_options(in, "topic, format, partitions"));
+  state.expected_next = table.options.empty() ? "WITH (topic = '...') or end of statement" : "\";\" or end of input";
+  return Statement{.what = std::move(table)};
 }
 
 Result<Statement> parse_copy_from(TokenStream& in, ParseState& state) {
@@ -274,9 +252,7 @@ Result<Statement> parse_copy_from(TokenStream& in, ParseState& state) {
     return in.error_at(first, SqlState::kFeatureNotSupported, "COPY is only supported in PostgreSQL sessions",
                        "use psql, INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE");
   while (!in.is_at_symbol(";") && in.rest().size() > 1) in.take();
-  Statement statement;
-  statement.what = std::move(copy);
-  return statement;
+  return Statement{.what = std::move(copy)};
 }
 
 // TRUNCATE [TABLE] [ONLY] table [RESTRICT | CASCADE]. There are no foreign keys to follow.
@@ -294,7 +270,7 @@ Result<Statement> parse_truncate(TokenStream& in, ParseState& state) {
   return finish_update(in, std::move(truncate), begin);
 }
 
-Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
+Result<InsertStatement> parse_insert(TokenStream& in, ParseState& state) {
   in.take();
   InsertStatement insert;
   WEIR_CHECK(in.expect_words("into"));
@@ -303,12 +279,7 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
     WEIR_TRY(insert.alias, in.expect_name("an alias"));
   }
   if (in.is_at_symbol("(") && !in.peek(1).is_word("select") && !in.peek(1).is_word("with")) {
-    in.take();
-    do {
-      WEIR_TRY(Identifier column, in.expect_name("a column"));
-      insert.columns.push_back(std::move(column));
-    } while (in.take_symbol(","));
-    WEIR_CHECK(in.expect_list_end());
+    WEIR_TRY(insert.columns, in.expect_name_list("a column"));
   }
   if (in.is_at("default")) return in.error_at(in.peek(), SqlState::kSyntaxError, "DEFAULT VALUES is not supported", kRowHint);
   if (in.take_words("values")) {
@@ -321,8 +292,7 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
     state.is_stored_query = true;
     state.expected_next = "\",\" or end of statement";
   } else if (in.is_at("select") || in.is_at("with") || in.is_at_symbol("(")) {
-    WEIR_TRY(Statement query, parse_ad_hoc_query(in, state));
-    insert.query = std::move(std::get<SelectStatement>(query.what));
+    WEIR_TRY(insert.query, parse_ad_hoc_query(in, state));
   } else {
     return in.unexpected("VALUES (...) or SELECT");
   }
@@ -330,9 +300,7 @@ Result<Statement> parse_insert(TokenStream& in, ParseState& state) {
     WEIR_TRY(insert.on_conflict, parse_conflict_clause(in, state));
   }
   WEIR_TRY(insert.returning, parse_returning(in, state));
-  Statement statement;
-  statement.what = std::move(insert);
-  return statement;
+  return insert;
 }
 
 // UPDATE table SET column = value, ... [FROM ...] [WHERE ...] or DELETE FROM table [USING ...] [WHERE ...].

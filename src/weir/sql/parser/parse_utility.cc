@@ -28,9 +28,7 @@ Result<Statement> parse_rename(TokenStream& in) {
   rename.sets_schema = in.take_words("set schema");
   if (!rename.sets_schema) WEIR_CHECK(in.expect_words("rename to"));
   WEIR_TRY(rename.new_name, in.expect_name("the new name"));
-  Statement statement;
-  statement.what = std::move(rename);
-  return statement;
+  return Statement{.what = std::move(rename)};
 }
 
 Result<Statement> parse_comment(TokenStream& in) {
@@ -49,9 +47,7 @@ Result<Statement> parse_comment(TokenStream& in) {
     WEIR_TRY(Identifier text, in.expect_string("a string or NULL"));
     comment.text = std::move(text.text);
   }
-  Statement statement;
-  statement.what = std::move(comment);
-  return statement;
+  return Statement{.what = std::move(comment)};
 }
 
 Result<Statement> parse_create_schema(TokenStream& in) {
@@ -59,9 +55,7 @@ Result<Statement> parse_create_schema(TokenStream& in) {
   CreateSchemaStatement schema;
   schema.if_not_exists = in.take_words("if not exists");
   WEIR_TRY(schema.name, in.expect_name("a schema name"));
-  Statement statement;
-  statement.what = std::move(schema);
-  return statement;
+  return Statement{.what = std::move(schema)};
 }
 
 Result<Statement> parse_refresh_view(TokenStream& in) {
@@ -71,24 +65,15 @@ Result<Statement> parse_refresh_view(TokenStream& in) {
   RefreshViewStatement refresh;
   WEIR_TRY(refresh.view, parse_object_name(in, "a materialized view", NameUse::Role::kRead));
   in.take_words("with data");
-  Statement statement;
-  statement.what = std::move(refresh);
-  return statement;
+  return Statement{.what = std::move(refresh)};
 }
 
 Result<Statement> parse_move_job(TokenStream& in) {
-  const auto take_as_text = [&] {
-    Identifier word;
-    word.text = in.peek().text;
-    word.at = in.peek().at;
-    in.take();
-    return word;
-  };
   in.skip(2);
   MoveJobStatement move;
   move.is_number = in.peek().kind == TokenKind::kNumber;
   if (move.is_number) {
-    move.job = take_as_text();
+    move.job = identifier_of(in.take());
   } else {
     WEIR_TRY(move.job, parse_object_name(in, "a job number or the name of an object"));
   }
@@ -96,22 +81,18 @@ Result<Statement> parse_move_job(TokenStream& in) {
   if (!in.take_words("default")) {
     if (in.peek(1).kind != TokenKind::kEnd && !in.peek(1).is_symbol(";")) in.take_words("node");
     if (in.peek().kind == TokenKind::kNumber || in.peek().kind == TokenKind::kString) {
-      move.member = take_as_text();
+      move.member = identifier_of(in.take());
     } else {
       WEIR_TRY(move.member, in.expect_name("a node ID, the name of a member, or DEFAULT"));
     }
   }
-  Statement statement;
-  statement.what = std::move(move);
-  return statement;
+  return Statement{.what = std::move(move)};
 }
 
 Result<Statement> parse_restore_catalog(TokenStream& in) {
   in.take();
   WEIR_CHECK(in.expect_words("catalog"));
-  Statement statement;
-  statement.what = RestoreCatalogStatement{};
-  return statement;
+  return Statement{.what = RestoreCatalogStatement{}};
 }
 
 }  // namespace weir::sql

@@ -93,10 +93,7 @@ Result<std::shared_ptr<WindowSpec>> parse_window_spec(TokenStream& in, ParseStat
   auto window = std::make_shared<WindowSpec>();
   if (in.take_words("partition")) {
     WEIR_CHECK(in.expect_words("by"));
-    do {
-      WEIR_TRY(ExprPtr by, parse_expression(in, state));
-      window->partition.push_back(std::move(by));
-    } while (in.take_symbol(","));
+    WEIR_CHECK(parse_expression_list(in, state, window->partition));
   }
   if (in.take_words("order")) WEIR_CHECK(parse_order_by(in, state, window->order));
   if (in.is_at("rows") || in.is_at("range") || in.is_at("groups")) WEIR_CHECK(parse_frame(in, state, *window));

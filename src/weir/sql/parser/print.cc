@@ -13,21 +13,9 @@ namespace weir::sql {
 
 namespace {
 
-std::string doubled(std::string_view text, char quote) {
-  std::string out(1, quote);
-  for (const char c : text) out.append(c == quote ? 2 : 1, c);
-  return out + quote;
-}
-
 std::string print_names(const std::vector<Identifier>& words) {
   std::string out;
   for (const Identifier& word : words) out += (out.empty() ? "" : ".") + print_name(word.text);
-  return out;
-}
-
-std::string print_list(const std::vector<ExprPtr>& exprs, size_t from = 0) {
-  std::string out;
-  for (size_t i = from; i < exprs.size(); ++i) out += (i == from ? "" : ", ") + print(*exprs[i]);
   return out;
 }
 
@@ -51,15 +39,6 @@ std::string print_type(const TypeName& type) {
 
 std::string print_type_name(const TypeName& type) { return print_type(type) + (type.is_array ? "[]" : ""); }
 
-std::string print_order(const std::vector<OrderItem>& order) {
-  std::string out;
-  for (const OrderItem& item : order) {
-    out += (out.empty() ? "" : ", ") + print(*item.value) + (item.is_descending ? " DESC" : "");
-    if (item.has_nulls_first) out += *item.has_nulls_first ? " NULLS FIRST" : " NULLS LAST";
-  }
-  return out;
-}
-
 std::string print_edge(const std::optional<int64_t>& edge, const ExprPtr& offset, std::string_view unbounded) {
   if (!edge) return fmt::format("UNBOUNDED {}", unbounded);
   if (*edge == 0) return "CURRENT ROW";
@@ -70,7 +49,7 @@ std::string print_edge(const std::optional<int64_t>& edge, const ExprPtr& offset
 std::string print_window(const WindowSpec& window) {
   std::string out;
   if (!window.partition.empty()) out += "PARTITION BY " + print_list(window.partition);
-  if (!window.order.empty()) out += " ORDER BY " + print_order(window.order);
+  if (!window.order.empty()) out += " ORDER BY " + print(window.order);
   if (window.has_frame) {
     out += fmt::format(" {} BETWEEN {} AND {}", window.counts_rows ? "ROWS" : "RANGE",
                        print_edge(window.begin, window.begin_offset, "PRECEDING"),
@@ -133,7 +112,7 @@ std::string print_call(const Expr& expr) {
   if (expr.is_distinct) out += "DISTINCT ";
   out += print_list(expr.operands);
   if (!expr.order.empty())
-    out += fmt::format("{} ORDER BY {}", is_ordered_set(name) ? ") WITHIN GROUP (" : "", print_order(expr.order));
+    out += fmt::format("{} ORDER BY {}", is_ordered_set(name) ? ") WITHIN GROUP (" : "", print(expr.order));
   out += ")";
   if (expr.filter != nullptr) out += fmt::format(" FILTER (WHERE {})", print(*expr.filter));
   if (expr.over != nullptr) out += fmt::format(" OVER ({})", print_window(*expr.over));
@@ -164,7 +143,26 @@ std::string print_range(const Expr& expr) {
 
 }  // namespace
 
-std::string print(const std::vector<OrderItem>& order) { return print_order(order); }
+std::string quoted_with(std::string_view text, char quote) {
+  std::string out(1, quote);
+  for (const char c : text) out.append(c == quote ? 2 : 1, c);
+  return out + quote;
+}
+
+std::string print_list(const std::vector<ExprPtr>& exprs, size_t from) {
+  std::string out;
+  for (size_t i = from; i < exprs.size(); ++i) out += (i == from ? "" : ", ") + print(*exprs[i]);
+  return out;
+}
+
+std::string print(const std::vector<OrderItem>& order) {
+  std::string out;
+  for (const OrderItem& item : order) {
+    out += (out.empty() ? "" : ", ") + print(*item.value) + (item.is_descending ? " DESC" : "");
+    if (item.has_nulls_first) out += *item.has_nulls_first ? " NULLS FIRST" : " NULLS LAST";
+  }
+  return out;
+}
 
 std::string print_name(std::string_view name) {
   const bool is_plain =
@@ -175,13 +173,13 @@ std::string print_name(std::string_view name) {
   return is_plain ? std::string(name) : print_quoted_name(name);
 }
 
-std::string print_quoted_name(std::string_view name) { return doubled(name, '"'); }
+std::string print_quoted_name(std::string_view name) { return quoted_with(name, '"'); }
 
 std::string print_object_name(std::string_view schema, std::string_view name) {
   return schema.empty() ? print_name(name) : print_name(schema) + "." + print_name(name.substr(schema.size() + 1));
 }
 
-std::string print_string(std::string_view text) { return doubled(text, '\''); }
+std::string print_string(std::string_view text) { return quoted_with(text, '\''); }
 
 std::string print(const Expr& expr) {
   using Kind = Expr::Kind;

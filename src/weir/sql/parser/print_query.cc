@@ -11,12 +11,6 @@ namespace weir::sql {
 
 namespace {
 
-std::string print_exprs(const std::vector<ExprPtr>& exprs) {
-  std::string out;
-  for (const ExprPtr& expr : exprs) out += (out.empty() ? "" : ", ") + print(*expr);
-  return out;
-}
-
 std::string print_columns(const std::vector<Identifier>& columns) {
   std::string out;
   for (const Identifier& column : columns) out += (out.empty() ? "" : ", ") + print_name(column.text);
@@ -48,7 +42,7 @@ std::string print_time_window(const Relation& from) {
 }
 
 std::string print_match(const MatchRecognizeClause& match) {
-  std::string out = match.partition.empty() ? "" : fmt::format("PARTITION BY {} ", print_exprs(match.partition));
+  std::string out = match.partition.empty() ? "" : fmt::format("PARTITION BY {} ", print_list(match.partition));
   out += "ORDER BY " + print(match.order);
   std::string_view separator = " MEASURES ";
   for (const auto& [name, value] : match.measures)
@@ -85,7 +79,7 @@ std::string print_relation(const Relation& from) {
 
 std::string print_select(const Select& query) {
   std::string out = query.is_distinct ? "SELECT DISTINCT " : "SELECT ";
-  if (!query.distinct_on.empty()) out += fmt::format("DISTINCT ON ({}) ", print_exprs(query.distinct_on));
+  if (!query.distinct_on.empty()) out += fmt::format("DISTINCT ON ({}) ", print_list(query.distinct_on));
   for (const SelectItem& item : query.items) {
     out += (&item == query.items.data() ? "" : ", ") + print(*item.value);
     if (item.name) out += " AS " + print_name(item.name->text);
@@ -96,7 +90,7 @@ std::string print_select(const Select& query) {
   if (query.where != nullptr) out += " WHERE " + print(*query.where);
   const bool has_distinct_sets = std::ranges::any_of(
       query.group_by, [](const ExprPtr& element) { return element->kind == Expr::Kind::kGroupingSets && element->is_distinct; });
-  if (!query.group_by.empty()) out += (has_distinct_sets ? " GROUP BY DISTINCT " : " GROUP BY ") + print_exprs(query.group_by);
+  if (!query.group_by.empty()) out += (has_distinct_sets ? " GROUP BY DISTINCT " : " GROUP BY ") + print_list(query.group_by);
   if (query.having != nullptr) out += " HAVING " + print(*query.having);
   return out;
 }
@@ -131,7 +125,7 @@ std::string print(const Select& query) {
   } else if (!query.rows.empty()) {
     out += "VALUES ";
     for (const std::vector<ExprPtr>& row : query.rows)
-      out += fmt::format("{}({})", &row == query.rows.data() ? "" : ", ", print_exprs(row));
+      out += fmt::format("{}({})", &row == query.rows.data() ? "" : ", ", print_list(row));
   } else {
     out += print_select(query);
   }

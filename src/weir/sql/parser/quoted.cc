@@ -10,13 +10,7 @@ namespace weir::sql {
 namespace {
 
 Quoted malformed(size_t at, std::string error, std::string_view hint, SqlState state = SqlState::kSyntaxError) {
-  Quoted out;
-  out.end = at;
-  out.error = std::move(error);
-  out.error_offset = at;
-  out.state = state;
-  out.hint = hint;
-  return out;
+  return {.end = at, .error = std::move(error), .error_offset = at, .hint = hint, .state = state};
 }
 
 // Reads at most `most` digits of `base` at `at`, and advances `at` past them.
@@ -132,10 +126,7 @@ std::optional<Quoted> dollars(std::string_view sql, size_t begin) {
   const size_t end = sql.find(tag, at + 1);
   if (end == std::string_view::npos)
     return malformed(begin, "unterminated dollar-quoted string", "close it with the tag that opens it");
-  Quoted out;
-  out.text = sql.substr(at + 1, end - at - 1);
-  out.end = end + tag.size();
-  return out;
+  return Quoted{.text = std::string(sql.substr(at + 1, end - at - 1)), .end = end + tag.size()};
 }
 
 }  // namespace

@@ -120,6 +120,21 @@ Result<Identifier> TokenStream::expect_name(std::string_view expected) {
                   fmt::format("expected {}; to use a reserved word as a name, quote it: \"{}\"", expected, here.text));
 }
 
+Result<std::vector<Identifier>> TokenStream::expect_names(std::string_view expected) {
+  std::vector<Identifier> names;
+  do {
+    WEIR_TRY(names.emplace_back(), expect_name(expected));
+  } while (take_symbol(","));
+  return names;
+}
+
+Result<std::vector<Identifier>> TokenStream::expect_name_list(std::string_view expected) {
+  WEIR_CHECK(expect_symbol("("));
+  WEIR_TRY(std::vector<Identifier> names, expect_names(expected));
+  WEIR_CHECK(expect_list_end());
+  return names;
+}
+
 Result<Identifier> TokenStream::expect_string(std::string_view expected) {
   if (peek().kind != TokenKind::kString) return unexpected(expected);
   return identifier_of(take());

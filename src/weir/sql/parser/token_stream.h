@@ -51,6 +51,8 @@ class TokenStream {
   Result<void> expect_list_end();                             // the closing parenthesis of a comma-separated list
   Result<Identifier> expect_name(std::string_view expected);  // the name of a relation or a column
   Result<Identifier> expect_string(std::string_view expected);
+  Result<std::vector<Identifier>> expect_names(std::string_view expected);      // separated by commas
+  Result<std::vector<Identifier>> expect_name_list(std::string_view expected);  // the same in parentheses
 
   // Records that the next token is an alias without AS. A syntax error right after it is often a misspelled keyword or a missing
   // comma, and is then reported at the alias.
