@@ -10,12 +10,12 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/endpoint.h"
 #include "weir/sql/insert_rewrite.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/schema_names.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/table_alteration.h"
 #include "weir/sql/table_text.h"
 #include "weir/sql/text_edits.h"

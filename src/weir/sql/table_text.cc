@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/text_edits.h"
 

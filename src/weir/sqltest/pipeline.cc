@@ -8,6 +8,7 @@
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/prepare.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/streams/source_traits.h"
 

@@ -10,10 +10,10 @@
 #include "weir/client/admin.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/table_text.h"
 

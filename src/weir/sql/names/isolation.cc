@@ -6,9 +6,9 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/schema_names.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/source/table_start.h"
 

@@ -10,13 +10,13 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/names/isolation.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/schema_names.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/user_function.h"
 
 namespace weir::sql {

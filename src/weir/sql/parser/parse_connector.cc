@@ -6,15 +6,11 @@
 
 #include "weir/base/is_among.h"
 #include "weir/sql/parser/grammar.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/source_traits.h"
 
 namespace weir::sql {
 namespace {
-
-const Option* source_option_named(const std::vector<Option>& options, std::string_view name) {
-  const auto found = std::ranges::find_if(options, [&](const Option& option) { return option.name.text == name; });
-  return found == options.end() ? nullptr : &*found;
-}
 
 // A source without tables is an ordinary source over the topic that its connector writes. Its default is one text column.
 void split_connector_options(const streams::SourceTraits& traits, CreateConnectorStatement& statement) {
@@ -27,13 +23,12 @@ void split_connector_options(const streams::SourceTraits& traits, CreateConnecto
     if (!is_of_connector) source.options.push_back(std::move(option));
   }
   // The end of a CSV record of several lines depends on where its fields start.
-  const Option* const delimiter = source_option_named(source.options, "delimiter");
-  if (delimiter != nullptr && source_option_named(statement.options, "multiline") != nullptr)
-    statement.options.push_back(*delimiter);
-  if (source_option_named(source.options, "topic") == nullptr) source.options.push_back({{"topic", at}, source.name});
-  const Option* const format = source_option_named(source.options, "format");
+  const Option* const delimiter = find_option(source.options, "delimiter");
+  if (delimiter != nullptr && find_option(statement.options, "multiline") != nullptr) statement.options.push_back(*delimiter);
+  if (find_option(source.options, "topic") == nullptr) source.options.push_back({{"topic", at}, source.name});
+  const Option* const format = find_option(source.options, "format");
   if (traits.reads_lines && format != nullptr && format->value.text == "text" &&
-      source_option_named(statement.options, "invalid_utf8") == nullptr &&
+      find_option(statement.options, "invalid_utf8") == nullptr &&
       std::ranges::any_of(source.columns, [](const auto& column) { return column.type.name == "bytea"; }))
     statement.options.push_back({{"invalid_utf8", at}, {"keep", at}});
   if (!source.columns.empty() || (format != nullptr && format->value.text != "text")) return;
@@ -47,8 +42,8 @@ void split_connector_options(const streams::SourceTraits& traits, CreateConnecto
 
 Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMode creation) {
   WEIR_TRY(CreateSourceStatement source, parse_create_source(in, state, creation));
-  const Option* const parent = source_option_named(source.options, "table_of");
-  const Option* const connector = source_option_named(source.options, "connector");
+  const Option* const parent = find_option(source.options, "table_of");
+  const Option* const connector = find_option(source.options, "connector");
   // Flink and RisingWave name Kafka as a connector; the binder explains that it is not needed.
   if (parent == nullptr && (connector == nullptr || connector->value.text.contains("kafka")))
     return Statement{.what = std::move(source)};

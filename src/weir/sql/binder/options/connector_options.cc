@@ -1,10 +1,9 @@
 #include "weir/sql/binder/options/connector_options.h"
 
-#include <algorithm>
-
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/secret_reference.h"
 
 namespace weir::sql {
@@ -45,13 +44,10 @@ Result<void> reject_literal_secret(const Option& option) {
 Result<streams::ConnectorOptions> bind_connector_options(const SourceText& text, const std::vector<Option>& options) {
   for (const Option& option : options) WEIR_CHECK(reject_literal_secret(option));
   streams::ConnectorOptions bound;
-  for (auto option = options.begin(); option != options.end(); ++option) {
-    const std::string& name = option->name.text;
-    if (std::any_of(options.begin(), option, [&](const Option& other) { return other.name.text == name; }))
-      return text.error_at(option->name.at, SqlState::kSyntaxError,
-                           fmt::format("parameter \"{}\" specified more than once", name));
-    (name == "connector" ? bound.connector : bound.others.emplace_back()) = {
-        .name = name, .value = option->value.text, .name_at = option->name.at.begin, .value_at = option->value.at.begin};
+  for (const Option& option : options) {
+    WEIR_CHECK(reject_repeated_option(text, options, option));
+    (option.name.text == "connector" ? bound.connector : bound.others.emplace_back()) = {
+        .name = option.name.text, .value = option.value.text, .name_at = option.name.at.begin, .value_at = option.value.at.begin};
   }
   return bound;
 }

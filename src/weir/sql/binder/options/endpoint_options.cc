@@ -6,8 +6,8 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/secret_reference.h"
 
 namespace weir::sql {

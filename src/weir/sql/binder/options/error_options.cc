@@ -13,7 +13,7 @@
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
-#include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/source/error_policy.h"
 
@@ -47,10 +47,6 @@ bool is_error_option(const Option& option) { return std::ranges::count(kErrorOpt
 
 Result<void> bind_error_options(const SourceText& text, const std::vector<Option>& options, streams::SourceDefinition& source,
                                 Object& object) {
-  const auto invalid = [&](const Option& option, std::string_view hint) {
-    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, option.value.text), hint);
-  };
   const auto inapplicable = [&](const Option& option, std::string_view required) {
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("parameter \"{}\" requires on_error = '{}'", option.name.text, required));
@@ -66,14 +62,14 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
   const char* const usual = source.format != nullptr && source.format->event_columns ? "stop" : "skip";
   const std::string action = on_error == nullptr ? usual : on_error->value.text;
   if (on_error != nullptr && action != "skip" && action != "dead_letter" && action != "stop")
-    return invalid(*on_error, "expected skip, dead_letter or stop");
+    return invalid_option_value(text, *on_error, "expected skip, dead_letter or stop");
   if (topic != nullptr && action != "dead_letter") return inapplicable(*topic, "dead_letter");
   if (skipped != nullptr && action != "stop") return inapplicable(*skipped, "stop");
   if (action == "skip") return {};
   auto policy = std::make_shared<streams::ErrorPolicy>();
   for (std::string_view rest = skipped == nullptr ? std::string_view() : skipped->value.text; !rest.empty();) {
     const std::optional<streams::RecordPosition> position = parse_record_position(trim(take_part(rest, ','), " \t\r\n"));
-    if (!position) return invalid(*skipped, "expected a list of PARTITION:OFFSET, such as '0:17,2:5'");
+    if (!position) return invalid_option_value(text, *skipped, "expected a list of PARTITION:OFFSET, such as '0:17,2:5'");
     policy->skipped.push_back(*position);
   }
   if (action == "dead_letter") {

@@ -11,6 +11,7 @@
 #include "weir/codec/csv_options.h"
 #include "weir/schema/schema.h"
 #include "weir/sql/binder/options/connector_options.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 namespace {
@@ -27,9 +28,7 @@ class FormatOptionBinder {
       if (option.name.text.starts_with("registry_")) WEIR_CHECK(reject_literal_secret(option));
     }
     for (const Option& option : options_) {
-      if (is_format_option(option) && find_option(options_, option.name.text) != &option)
-        return text_.error_at(option.name.at, SqlState::kSyntaxError,
-                              fmt::format("parameter \"{}\" specified more than once", option.name.text));
+      if (is_format_option(option)) WEIR_CHECK(reject_repeated_option(text_, options_, option));
     }
     auto format = std::make_shared<streams::RecordFormat>();
     WEIR_TRY(format->value, data_format(""));
@@ -42,11 +41,6 @@ class FormatOptionBinder {
   }
 
  private:
-  std::unexpected<Error> invalid(const Option& option, std::string_view hint) const {
-    return text_.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                          fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, option.value.text), hint);
-  }
-
   // The option `name`, or null. It is an error unless it `applies`.
   Result<const Option*> applicable(const std::string& name, bool applies, std::string_view requirement) const {
     const Option* const option = find_option(options_, name);
@@ -62,8 +56,9 @@ class FormatOptionBinder {
       const std::optional<FormatKind> kind = streams::format_named(option->value.text);
       format.kind = kind.value_or(FormatKind::kJson);
       if (!kind || (prefix.empty() ? format.is_integer() : kind == FormatKind::kDebezium))
-        return invalid(*option, fmt::format("supported formats: json, avro, protobuf, registry, {}",
-                                            prefix.empty() ? "debezium, csv, text" : "csv, text, long, integer"));
+        return invalid_option_value(text_, *option,
+                                    fmt::format("supported formats: json, avro, protobuf, registry, {}",
+                                                prefix.empty() ? "debezium, csv, text" : "csv, text, long, integer"));
     }
     const bool is_avro = format.kind == FormatKind::kAvro;
     const bool is_protobuf = format.kind == FormatKind::kProtobuf;
@@ -82,7 +77,8 @@ class FormatOptionBinder {
     if (message != nullptr) format.message = message->value.text;
     WEIR_TRY(const Option* const subject, applicable(prefix + "subject", format.uses_registry(),
                                                      fmt::format("a {}format that uses a schema registry", prefix)));
-    if (subject != nullptr && subject->value.text.empty()) return invalid(*subject, "expected the name of a subject");
+    if (subject != nullptr && subject->value.text.empty())
+      return invalid_option_value(text_, *subject, "expected the name of a subject");
     if (subject != nullptr) format.subject = subject->value.text;
     return format;
   }
@@ -94,26 +90,29 @@ class FormatOptionBinder {
       const std::string& value = delimiter->value.text;
       const bool is_tab = value == "tab" || value == "\\t";
       if (!is_tab && (value.size() != 1 || value.find_first_of("\"\r\n") == 0))
-        return invalid(*delimiter, "expected 'tab' or a single one-byte character other than a quote or a line break");
+        return invalid_option_value(text_, *delimiter,
+                                    "expected 'tab' or a single one-byte character other than a quote or a line break");
       format.csv.delimiter = is_tab ? '\t' : value.front();
     }
     WEIR_TRY(const Option* const null, applicable("null", is_csv, "format = 'csv'"));
     if (null != nullptr) format.csv.null_text = null->value.text;
     if (null != nullptr && null->value.text.find_first_of(std::string("\"\r\n") + format.csv.delimiter) != std::string::npos)
-      return invalid(*null, "it must not contain the delimiter, a quote or a line break");
+      return invalid_option_value(text_, *null, "it must not contain the delimiter, a quote or a line break");
     WEIR_TRY(const Option* const decimal, applicable("decimal", is_csv, "format = 'csv'"));
     if (decimal != nullptr) {
       codec::CsvOptions parsed;
-      if (!parsed.set("decimal", decimal->value.text)) return invalid(*decimal, "expected 'point' or 'comma'");
+      if (!parsed.set("decimal", decimal->value.text))
+        return invalid_option_value(text_, *decimal, "expected 'point' or 'comma'");
       format.csv.decimal_mark = parsed.decimal_mark;
     }
     WEIR_TRY(const Option* const order, applicable("date_order", is_csv, "format = 'csv'"));
     if (order != nullptr) format.csv.date_order = codec::date_order_named(order->value.text);
-    if (order != nullptr && !format.csv.date_order) return invalid(*order, "expected 'dmy' or 'mdy'");
+    if (order != nullptr && !format.csv.date_order) return invalid_option_value(text_, *order, "expected 'dmy' or 'mdy'");
     WEIR_TRY(const Option* const header, applicable("header", format.value.kind == FormatKind::kCsv, "format = 'csv'"));
     if (header == nullptr) return {};
     format.csv.has_header = header->value.text == "true";
-    if (!format.csv.has_header && header->value.text != "false") return invalid(*header, "expected true or false");
+    if (!format.csv.has_header && header->value.text != "false")
+      return invalid_option_value(text_, *header, "expected true or false");
     return {};
   }
 
@@ -128,7 +127,7 @@ class FormatOptionBinder {
     while (address.ends_with('/')) address.pop_back();
     if ((!address.starts_with("http://") && !address.starts_with("https://")) ||
         address.find_first_of("?#@ \r\n") != std::string::npos)
-      return invalid(*url, "expected http://HOST[:PORT][/PATH] or https://HOST[:PORT][/PATH]");
+      return invalid_option_value(text_, *url, "expected http://HOST[:PORT][/PATH] or https://HOST[:PORT][/PATH]");
     format.registry = {.url = std::move(address),
                        .user = user == nullptr ? "" : user->value.text,
                        .password = password == nullptr ? "" : password->value.text,
@@ -144,11 +143,6 @@ class FormatOptionBinder {
 
 bool is_format_option(const Option& option) {
   return std::ranges::find(kFormatOptions, option.name.text) != std::end(kFormatOptions);
-}
-
-const Option* find_option(const std::vector<Option>& options, std::string_view name) {
-  const auto found = std::ranges::find_if(options, [&](const Option& option) { return option.name.text == name; });
-  return found == options.end() ? nullptr : &*found;
 }
 
 Result<streams::RecordFormatPtr> bind_format_options(const SourceText& text, const std::vector<Option>& options) {

@@ -23,7 +23,4 @@ bool is_format_option(const Option& option);
 // An option that has no effect with the chosen formats is an error.
 Result<streams::RecordFormatPtr> bind_format_options(const SourceText& text, const std::vector<Option>& options);
 
-// Null if there is no such option.
-const Option* find_option(const std::vector<Option>& options, std::string_view name);
-
 }  // namespace weir::sql

@@ -2,8 +2,8 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 
@@ -12,11 +12,8 @@ Result<void> bind_idle_timeout(const SourceText& text, const std::vector<Option>
   if (option == nullptr) return {};
   const Result<int64_t> timeout_us =
       option->value.text == "never" ? Result<int64_t>(streams::kNeverIdleUs) : bind_duration_text(text, option->value, false);
-  if (!timeout_us) {
-    return text.error_at(option->value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"{}\": \"{}\"", kIdleTimeoutOption, option->value.text),
-                         "expected a positive interval without months, such as '5 minutes', or 'never'");
-  }
+  if (!timeout_us)
+    return invalid_option_value(text, *option, "expected a positive interval without months, such as '5 minutes', or 'never'");
   source.idle_timeout_us = *timeout_us;
   return {};
 }

@@ -5,9 +5,9 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 
@@ -34,19 +34,16 @@ Result<bool> bind_key_options(const SourceText& text, const CreateTableStatement
     return text.error_at(any->name.at, SqlState::kInvalidTableDefinition,
                          fmt::format("parameter \"{}\" requires a primary key", any->name.text), "declare a PRIMARY KEY");
   }
-  const auto invalid = [&](const Option& option, std::string_view hint) {
-    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, option.value.text), hint);
-  };
   if (on_conflict != nullptr) {
     constraints.rejects_existing_keys = on_conflict->value.text == "error";
     if (!constraints.rejects_existing_keys && on_conflict->value.text != "replace")
-      return invalid(*on_conflict, "expected replace or error");
+      return invalid_option_value(text, *on_conflict, "expected replace or error");
   }
   constraints.partition_by = partition_by_count(statement);
   if (partition_by == nullptr || constraints.partition_by > 0) return true;
-  return invalid(*partition_by, fmt::format("expected the leading columns of the primary key in their order, such as {}",
-                                            print_string(print_name(statement.key.front().text))));
+  return invalid_option_value(text, *partition_by,
+                              fmt::format("expected the leading columns of the primary key in their order, such as {}",
+                                          print_string(print_name(statement.key.front().text))));
 }
 
 }  // namespace weir::sql

@@ -11,8 +11,8 @@
 #include "weir/base/text.h"
 #include "weir/columnar/time/time_zone.h"
 #include "weir/sql/binder/expression/scope.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/panel_kinds.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 namespace {

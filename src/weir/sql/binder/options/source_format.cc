@@ -8,11 +8,11 @@
 #include <fmt/core.h>
 
 #include "weir/sql/binder/expression/binder.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/decode/change_event.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/row_record.h"

@@ -1,6 +1,5 @@
 #include "weir/sql/binder/options/topic_options.h"
 
-#include <algorithm>
 #include <span>
 
 #include <fmt/format.h>
@@ -11,6 +10,7 @@
 #include "weir/sql/binder/options/idle_timeout.h"
 #include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 
@@ -24,12 +24,9 @@ constexpr int32_t kPartitionsMax = 100'000;
 
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
   const std::string& value = option.value.text;
-  const auto invalid_value = [&](std::string_view hint) {
-    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
-  };
   if (option.name.text == "topic") {
-    if (value.empty()) return invalid_value("expected a topic name; omit the parameter to use the object's name");
+    if (value.empty())
+      return invalid_option_value(text, option, "expected a topic name; omit the parameter to use the object's name");
     into.topic = value;
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
@@ -40,22 +37,18 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
     return {};
   } else if (option.name.text == "partitions") {
     const auto partitions = parse_integer<int32_t>(value, {.min = 1, .max = kPartitionsMax});
-    if (!partitions) return invalid_value(fmt::format("expected an integer from 1 to {}", kPartitionsMax));
+    if (!partitions) return invalid_option_value(text, option, fmt::format("expected an integer from 1 to {}", kPartitionsMax));
     into.partitions = *partitions;
   } else if (option.name.text == "transactional" && is_sink) {
     into.is_transactional = value == "true";
-    if (value != "true" && value != "false") return invalid_value("expected true or false");
+    if (value != "true" && value != "false") return invalid_option_value(text, option, "expected true or false");
   } else if (option.name.text == "append_only" && !is_sink) {
-    if (value != "true" && value != "false") return invalid_value("expected true or false");
+    if (value != "true" && value != "false") return invalid_option_value(text, option, "expected true or false");
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
-                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                         "remove it; rows are always written to the cluster that Weir is connected to");
+    return unrecognized_option(text, option, "remove it; rows are always written to the cluster that Weir is connected to");
   } else if (!is_sink || !is_state_option(option)) {
     const auto names = is_sink ? std::span<const std::string_view>(kSinkTopicOptions) : kTableTopicOptions;
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
-                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                         suggest_names(option.name.text, {names.begin(), names.end()}));
+    return unrecognized_option(text, option, suggest_names(option.name.text, {names.begin(), names.end()}));
   }
   return {};
 }
@@ -66,12 +59,8 @@ Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier
                                         bool is_sink) {
   TopicOptions result{.topic = name.text};
   Span topic_at = name.at;
-  for (size_t i = 0; i < options.size(); ++i) {
-    const Option& option = options[i];
-    const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
-    if (std::any_of(options.begin(), options.begin() + static_cast<ptrdiff_t>(i), is_same))
-      return text.error_at(option.name.at, SqlState::kSyntaxError,
-                           fmt::format("parameter \"{}\" specified more than once", option.name.text));
+  for (const Option& option : options) {
+    WEIR_CHECK(reject_repeated_option(text, options, option));
     WEIR_CHECK(set_topic_option(text, option, is_sink, result));
     if (option.name.text == "topic") topic_at = option.value.at;
   }

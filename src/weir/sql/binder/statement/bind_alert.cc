@@ -1,6 +1,5 @@
 // Binds CREATE ALERT: its query, key, delay, cooldown and notifications.
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 
@@ -10,6 +9,7 @@
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
@@ -181,18 +181,12 @@ Result<void> bind_notification_policy(const SourceText& text, const CreateAlertS
                        fmt::format("the hourly limit must be an integer between 1 and {}", kHourlyLimitMax));
 }
 
-Result<AlertKind> bind_alert_kind(const SourceText& text, const Identifier& value) {
-  for (const AlertKind kind : {AlertKind::kIncident, AlertKind::kNotification}) {
-    if (value.text == name_of(kind)) return kind;
-  }
-  return text.error_at(value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"kind\"",
-                       "supported values: 'incident', 'notification'");
-}
-
-Result<bool> bind_on_resolve(const SourceText& text, const Identifier& value) {
-  if (value.text == "send" || value.text == "withdraw") return value.text == "withdraw";
-  return text.error_at(value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"on_resolve\"",
-                       "supported values: 'send', 'withdraw'");
+// For an option with two values. Returns whether it has the second.
+Result<bool> bind_alert_choice(const SourceText& text, const Option& option, std::string_view first, std::string_view second) {
+  if (option.value.text == first || option.value.text == second) return option.value.text == second;
+  return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                       fmt::format("invalid value for parameter \"{}\"", option.name.text),
+                       fmt::format("supported values: '{}', '{}'", first, second));
 }
 
 Result<columnar::TimeZone> bind_alert_time_zone(const SourceText& text, const Identifier& value) {
@@ -207,19 +201,17 @@ Result<columnar::TimeZone> bind_alert_time_zone(const SourceText& text, const Id
 Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std::vector<Option>& options, CreateAlert& alert,
                                                columnar::TimeZone& query_zone) {
   std::vector<Option> others;
-  std::set<std::string_view> seen;
   for (const Option& option : options) {
     const std::string& name = option.name.text;
-    if (!seen.insert(name).second)
-      return text.error_at(option.name.at, SqlState::kSyntaxError,
-                           fmt::format("parameter \"{}\" specified more than once", name));
+    WEIR_CHECK(reject_repeated_option(text, options, option));
     if (name == "panel") continue;  // the choices of the console's form, which do not affect the alert
     if (is_state_option(option)) {
       others.push_back(option);
     } else if (name == "kind") {
-      WEIR_TRY(alert.kind, bind_alert_kind(text, option.value));
+      WEIR_TRY(const bool is_notification, bind_alert_choice(text, option, "incident", "notification"));
+      alert.kind = is_notification ? AlertKind::kNotification : AlertKind::kIncident;
     } else if (name == "on_resolve") {
-      WEIR_TRY(alert.withdraws_on_resolve, bind_on_resolve(text, option.value));
+      WEIR_TRY(alert.withdraws_on_resolve, bind_alert_choice(text, option, "send", "withdraw"));
     } else if (name == "remind_every") {
       WEIR_TRY(alert.reminder_us, bind_duration_text(text, option.value, false));
     } else if (name == "time_zone") {
@@ -233,14 +225,11 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
         return text.error_at(option.value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"notify_existing\"",
                              "supported values: true, false");
     } else if (name == "history") {
-      alert.skips_history = option.value.text == "skip";
-      if (!alert.skips_history && option.value.text != "fire")
-        return text.error_at(option.value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"history\"",
-                             "supported values: 'fire', 'skip'");
+      WEIR_TRY(alert.skips_history, bind_alert_choice(text, option, "fire", "skip"));
     } else {
-      return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
-                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history",
-                                                "notify_existing", "on_resolve", "remind_every", "kind"}));
+      return unrecognized_option(text, option,
+                                 suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history",
+                                                      "notify_existing", "on_resolve", "remind_every", "kind"}));
     }
   }
   return others;
@@ -275,8 +264,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   }
   columnar::ZoneContext zone = columnar::TimeZoneScope::current();
   WEIR_TRY(const std::vector<Option> state_options, bind_alert_options(text, statement.options, alert, zone.zone));
-  if (!context.catalog.rules().has_notify_existing &&
-      std::ranges::any_of(statement.options, [](const Option& option) { return option.name.text == "notify_existing"; }))
+  if (!context.catalog.rules().has_notify_existing && find_option(statement.options, "notify_existing") != nullptr)
     return text.error_at(statement.name.at, SqlState::kFeatureNotSupported, "notify_existing requires all nodes to be upgraded");
   std::optional<columnar::TimeZoneScope> zone_scope;
   if (!zone.zone.is_utc()) zone_scope.emplace(zone);

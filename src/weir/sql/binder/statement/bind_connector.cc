@@ -11,6 +11,7 @@
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/resolution.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/cut.h"
 #include "weir/streams/source_traits.h"
 
@@ -47,11 +48,8 @@ Result<const streams::SourceTraits*> bind_source_traits(const SourceText& text, 
                          fmt::format("parameter \"{}\" is required for connector \"{}\"", required, connector.text));
   }
   constexpr std::string_view kLineFormats[] = {"text", "json", "csv"};
-  if (traits->reads_lines && format != nullptr && !is_among(kLineFormats, format->value.text)) {
-    return text.error_at(format->value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"format\": \"{}\"", format->value.text),
-                         "a file is read line by line; expected text, json or csv");
-  }
+  if (traits->reads_lines && format != nullptr && !is_among(kLineFormats, format->value.text))
+    return invalid_option_value(text, *format, "a file is read line by line; expected text, json or csv");
   if (!traits->has_tables || statement.source.columns.empty()) return traits;
   return text.error_at(statement.source.columns.front().name.at, SqlState::kInvalidTableDefinition,
                        fmt::format("a {} source has no column list", connector.text),

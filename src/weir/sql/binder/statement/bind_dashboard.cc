@@ -8,7 +8,6 @@
 #include "weir/base/is_among.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/clock_functions.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/options/panel_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -16,6 +15,7 @@
 #include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/session_time_zone.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/system_views.h"
 #include "weir/sql/user_function.h"
 

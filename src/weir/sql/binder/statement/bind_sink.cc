@@ -8,14 +8,15 @@
 #include "weir/base/text.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/options/idle_timeout.h"
-#include "weir/sql/binder/options/sink_format.h"
 #include "weir/sql/binder/options/topic_options.h"
 #include "weir/sql/binder/statement/connector_sink.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/sink_key.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/system_views.h"
+#include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/ops/rank/top_n_final.h"
 
 namespace weir::sql {
@@ -105,17 +106,40 @@ Result<void> bind_on_delete(const StatementContext& context, const Option* optio
                          "a sink that reads firings requires parameter \"on_delete\", because alerts evict old firings",
                          "add WITH (on_delete = 'keep') to keep their rows in the target, or 'delete' to remove them");
   }
-  const auto rejected = [&](std::string_view hint) {
-    return text.error_at(option->value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"on_delete\": \"{}\"", option->value.text), hint);
-  };
   streams::SinkDefinition& sink = result.sink;
   if (option->value.text == "delete") return {};
-  if (option->value.text != "keep") return rejected("expected keep or delete");
-  if (!sink.key || sink.key->empty()) return rejected("it requires a query with a key; select all key columns of its inputs");
+  if (option->value.text != "keep") return invalid_option_value(text, *option, "expected keep or delete");
+  if (!sink.key || sink.key->empty())
+    return invalid_option_value(text, *option, "it requires a query with a key; select all key columns of its inputs");
   if (sink.connector != nullptr && sink.connector->options.connector.value != "postgres")
-    return rejected("only topics and PostgreSQL tables support it");
+    return invalid_option_value(text, *option, "only topics and PostgreSQL tables support it");
   sink.keeps_deleted_rows = true;
+  return {};
+}
+
+// Binds the format options of a sink that writes to a topic, and sets `sink.encoder`. All other members must be set. An error is
+// positioned at an option, also if the format cannot hold the sink's columns.
+Result<void> bind_sink_format(const SourceText& text, const std::vector<Option>& options, streams::SinkDefinition& sink) {
+  WEIR_TRY(const streams::RecordFormatPtr format, bind_format_options(text, options));
+  if (const Option* const key = find_option(options, "key_format");
+      key != nullptr && sink.record_key().value_or(std::vector<size_t>()).empty()) {
+    return text.error_at(key->name.at, SqlState::kInvalidParameterValue,
+                         "parameter \"key_format\" requires a sink with key columns",
+                         "remove it, or name the key of an append-only query: WITH (key = 'column')");
+  }
+  if (format == nullptr || (sink.text && format->key_or_default().kind == streams::FormatKind::kJson)) return {};
+  if (format->csv.has_header) {
+    return text.error_at(find_option(options, "header")->name.at, SqlState::kInvalidParameterValue,
+                         "a sink cannot write a header record", "remove the parameter; each record is one row");
+  }
+  const columnar::SchemaPtr& schema = sink.plan->schema;
+  auto encoder = streams::RowEncoder::make(
+      *format,
+      {.name = sink.name, .topic = sink.topic, .schema = schema, .columns = schema->fields.size(), .key = sink.record_key()});
+  if (!encoder)
+    return text.error_at(std::ranges::find_if(options, is_format_option)->value.at, SqlState::kInvalidObjectDefinition,
+                         encoder.error().message());
+  sink.encoder = std::move(*encoder);
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "weir/sql/binder/statement/source_columns.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::sql {
@@ -27,13 +28,9 @@ constexpr std::string_view kOptions[] = {"topic", "time_unit", "missing_topic", 
 
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
-  const auto invalid_value = [&](std::string_view hint) {
-    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
-  };
   if (is_format_option(option) || is_error_option(option) || option.name.text == kIdleTimeoutOption) return {};
   if (option.name.text == "topic") {
-    if (value.empty()) return invalid_value("expected a topic name");
+    if (value.empty()) return invalid_option_value(text, option, "expected a topic name");
     source.topic = value;
   } else if (option.name.text == "time_unit") {
     if (value == "seconds")
@@ -43,13 +40,13 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     else if (value == "microseconds")
       source.time_unit = EpochUnit::kMicroseconds;
     else
-      return invalid_value("expected seconds, milliseconds or microseconds");
+      return invalid_option_value(text, option, "expected seconds, milliseconds or microseconds");
   } else if (option.name.text == "missing_topic") {
-    if (value != "wait" && value != "fail") return invalid_value("expected wait or fail");
+    if (value != "wait" && value != "fail") return invalid_option_value(text, option, "expected wait or fail");
     source.fails_on_missing_topic = value == "fail";
   } else if (option.name.text == "transaction_topic") {
     if (!value.empty() && (!is_topic_name(value) || value.starts_with("__")))
-      return invalid_value("expected a topic name, or ''");
+      return invalid_option_value(text, option, "expected a topic name, or ''");
     streams::RecordFormat format = source.format != nullptr ? *source.format : streams::RecordFormat();
     format.transaction_topic = value;
     source.format = std::make_shared<const streams::RecordFormat>(std::move(format));
@@ -57,32 +54,23 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     source.range.starts_at_log_end = value == "latest";
     if (value == "latest" || value == "earliest") return {};
     const Result<int64_t> since_ms = parse_start_time(value);
-    if (!since_ms) return invalid_value(since_ms.error().message());
+    if (!since_ms) return invalid_option_value(text, option, since_ms.error().message());
     source.range.since_ms = *since_ms;
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
-                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                         "remove it; a source always reads from the cluster that Weir is connected to");
+    return unrecognized_option(text, option, "remove it; a source always reads from the cluster that Weir is connected to");
   } else {
     std::vector<std::string_view> names(std::begin(kOptions), std::end(kOptions));
     names.insert(names.end(), std::begin(kFormatOptions), std::end(kFormatOptions));
     names.insert(names.end(), std::begin(kErrorOptions), std::end(kErrorOptions));
-    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
-                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                         suggest_names(option.name.text, std::move(names)));
+    return unrecognized_option(text, option, suggest_names(option.name.text, std::move(names)));
   }
   return {};
 }
 
 Result<void> set_options(const SourceText& text, const CreateSourceStatement& statement, SourceDefinition& source) {
   WEIR_TRY(source.format, bind_format_options(text, statement.options));
-  for (size_t i = 0; i < statement.options.size(); ++i) {
-    const Option& option = statement.options[i];
-    const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
-    if (std::any_of(statement.options.begin(), statement.options.begin() + static_cast<ptrdiff_t>(i), is_same)) {
-      return text.error_at(option.name.at, SqlState::kSyntaxError,
-                           fmt::format("parameter \"{}\" specified more than once", option.name.text));
-    }
+  for (const Option& option : statement.options) {
+    WEIR_CHECK(reject_repeated_option(text, statement.options, option));
     WEIR_CHECK(set_option(text, option, source));
   }
   if (source.topic.empty())

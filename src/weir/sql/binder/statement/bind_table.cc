@@ -15,6 +15,7 @@
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/source/source_fields.h"
 #include "weir/streams/source/table_start.h"
@@ -109,9 +110,7 @@ Result<void> bind_table_start(const SourceText& text, std::vector<Option>& optio
   if (const std::optional<streams::TableStart> start = streams::TableStart::parse(option->value.text)) {
     source.table_start = std::make_shared<const streams::TableStart>(*start);
   } else if (option->value.text != "earliest") {
-    return text.error_at(option->value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option->name.text, option->value.text),
-                         "expected earliest, or a value from SHOW CREATE");
+    return invalid_option_value(text, *option, "expected earliest, or a value from SHOW CREATE");
   }
   options.erase(options.begin() + (option - options.data()));
   return {};

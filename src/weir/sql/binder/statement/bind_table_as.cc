@@ -11,6 +11,7 @@
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 namespace {
@@ -30,9 +31,7 @@ Result<std::string> table_definition_of(const SourceText& text, const CreateTabl
   std::vector<std::string> options;
   for (const Option& option : statement.options) {
     if (option.name.text != "topic" && option.name.text != "partitions" && option.name.text != "append_only")
-      return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
-                           fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                           "CREATE TABLE AS accepts topic, partitions and append_only");
+      return unrecognized_option(text, option, "CREATE TABLE AS accepts topic, partitions and append_only");
     options.push_back(fmt::format("{} = {}", option.name.text, text.at(option.value.at)));
   }
   return fmt::format("CREATE TABLE {} ({}){}", print_object_name(statement.name.schema(), statement.name.text),

@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/schema_names.h"
+#include "weir/sql/statement_options.h"
 
 namespace weir::sql {
 namespace {

@@ -10,6 +10,7 @@
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/statement_options.h"
 #include "weir/sql/system_views.h"
 
 namespace weir::sql {
@@ -128,19 +129,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const Subscribe
                       .plan = std::move(plan),
                       .idle_default = idle_default_of(context.catalog)};
   for (const Option& option : statement.options) {
-    if (option.name.text != "snapshot") {
-      return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
-                           fmt::format("unrecognized parameter \"{}\"", option.name.text),
-                           suggest_names(option.name.text, {"snapshot"}));
-    }
-    if (&option != statement.options.data())
-      return text.error_at(option.name.at, SqlState::kSyntaxError, "parameter \"snapshot\" specified more than once");
+    if (option.name.text != "snapshot") return unrecognized_option(text, option, suggest_names(option.name.text, {"snapshot"}));
+    WEIR_CHECK(reject_repeated_option(text, statement.options, option));
     const std::string value = ascii_lower(option.value.text);
-    if (value != "true" && value != "false") {
-      return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                           fmt::format("invalid value for parameter \"snapshot\": \"{}\"", option.value.text),
-                           "expected true or false");
-    }
+    if (value != "true" && value != "false") return invalid_option_value(text, option, "expected true or false");
     subscribe.has_snapshot = value == "true";
   }
   return Prepared{"SUBSCRIBE", std::move(subscribe), false, std::move(reads)};

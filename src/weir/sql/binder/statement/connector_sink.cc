@@ -7,8 +7,8 @@
 
 #include "weir/base/topic_name.h"
 #include "weir/sql/binder/options/connector_options.h"
-#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/dead_letter.h"
 
 namespace weir::sql {
@@ -23,11 +23,8 @@ Result<std::string> bind_sink_dead_letter_topic(const SourceText& text, const Cr
     return text.error_at(topic->name.at, SqlState::kInvalidParameterValue,
                          "parameter \"dead_letter_topic\" requires on_error = 'dead_letter'");
   }
-  if (on_error != nullptr && on_error->value.text != "dead_letter") {
-    return text.error_at(on_error->value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"on_error\": \"{}\"", on_error->value.text),
-                         "expected dead_letter or stop");
-  }
+  if (on_error != nullptr && on_error->value.text != "dead_letter")
+    return invalid_option_value(text, *on_error, "expected dead_letter or stop");
   std::string name = topic != nullptr ? topic->value.text : streams::default_dead_letter_topic(statement.name.text);
   if (is_topic_name(name)) return name;
   return text.error_at(topic != nullptr ? topic->value.at : statement.name.at, SqlState::kInvalidName,

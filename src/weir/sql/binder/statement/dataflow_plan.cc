@@ -1,6 +1,5 @@
 #include "weir/sql/binder/statement/dataflow_plan.h"
 
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -9,6 +8,7 @@
 #include "weir/columnar/time/time_text.h"
 #include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/optimizer/physical_plan.h"
+#include "weir/sql/statement_options.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
@@ -18,15 +18,11 @@ bool is_state_option(const Option& option) {
 }
 
 Result<OnChange> bind_on_change(const SourceText& text, const std::vector<Option>& options) {
-  for (const Option& option : options) {
-    if (option.name.text != "on_change") continue;
-    if (option.value.text == "rebuild") return OnChange::kRebuild;
-    if (option.value.text == "keep_history") return OnChange::kKeepHistory;
-    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"on_change\": \"{}\"", option.value.text),
-                         "supported values: rebuild, keep_history");
-  }
-  return OnChange::kUnstated;
+  const Option* const option = find_option(options, "on_change");
+  if (option == nullptr) return OnChange::kUnstated;
+  if (option->value.text == "rebuild") return OnChange::kRebuild;
+  if (option->value.text == "keep_history") return OnChange::kKeepHistory;
+  return invalid_option_value(text, *option, "supported values: rebuild, keep_history");
 }
 
 Result<int64_t> bind_duration_text(const SourceText& text, const Identifier& written, bool may_be_zero) {
@@ -42,16 +38,12 @@ Result<StateOptions> bind_state_options(const SourceText& text, const std::vecto
   StateOptions result;
   result.emits_on_window_close = emits_on_window_close;
   if (emits_on_window_close) result.lateness_us = 0;
-  std::set<std::string_view> seen;
   for (const Option& option : options) {
     const std::string& name = option.name.text;
     if (!is_state_option(option)) {
-      return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
-                           suggest_names(name, {"ttl", "allowed_lateness", "on_change"}));
+      return unrecognized_option(text, option, suggest_names(name, {"ttl", "allowed_lateness", "on_change"}));
     }
-    if (!seen.insert(name).second)
-      return text.error_at(option.name.at, SqlState::kSyntaxError,
-                           fmt::format("parameter \"{}\" specified more than once", name));
+    WEIR_CHECK(reject_repeated_option(text, options, option));
     if (name == "on_change") continue;
     WEIR_TRY(const int64_t us, bind_duration_text(text, option.value, name != "ttl"));
     if (name == "ttl")
@@ -60,7 +52,7 @@ Result<StateOptions> bind_state_options(const SourceText& text, const std::vecto
       result.lateness_us = us;
   }
   result.states_default_lateness =
-      seen.contains("allowed_lateness") && result.lateness_us == kDefaultLatenessUs && !emits_on_window_close;
+      find_option(options, "allowed_lateness") != nullptr && result.lateness_us == kDefaultLatenessUs && !emits_on_window_close;
   return result;
 }
 
