@@ -10,6 +10,7 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/optimizer/steps.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/columns.h"
 
@@ -89,11 +90,6 @@ constexpr std::string_view kTimeUnits[] = {"year", "quarter", "month", "day", "h
 
 bool is_timestamp(TypeKind kind) { return kind == TypeKind::kTimestamp || kind == TypeKind::kTimestamptz; }
 
-template <typename T>
-const T* constant_of(const Expression& expression) {
-  return expression.literal() == nullptr ? nullptr : std::get_if<T>(&expression.literal()->datum);
-}
-
 Result<std::string> literal_of(const columnar::Value& value) {
   if (const auto* const interval = std::get_if<columnar::Interval>(&value.datum)) {
     if (interval->months != 0) return unsupported("an interval of months");
@@ -147,7 +143,7 @@ Result<std::string> try_cast_of(const std::string& value, const columnar::Type& 
 // Flink's hash functions take and return text: encode(sha256(convert_to(text, 'UTF8')), 'hex') is SHA256(text).
 Result<std::string> hex_digest_of(const Expression& expression, const Columns& columns) {
   const auto is_call = [](const Expression& call, std::string_view name, std::string_view option) {
-    const auto* const given = call.function() == name ? constant_of<std::string>(*call.operands()[1]) : nullptr;
+    const auto* const given = call.function() == name ? literal_datum<std::string>(*call.operands()[1]) : nullptr;
     return given != nullptr && equals_ignore_case(*given, option);
   };
   if (!is_call(expression, "encode", "hex")) return "";
@@ -175,21 +171,22 @@ Result<std::string> special_call(std::string_view name, std::span<const columnar
     const bool shifts_time = is_timestamp(kind(0)) && kind(1) == TypeKind::kInterval;
     return shifts_time || (is_number(kind(0)) && is_number(kind(1))) ? fmt::format("({} {} {})", texts[0], name, texts[1]) : "";
   }
-  if (name == "to_char" && is_timestamp(kind(0)) && constant_of<std::string>(*operands[1]) != nullptr) {
-    WEIR_TRY(const std::string format, date_format_of(*constant_of<std::string>(*operands[1])));
+  if (name == "to_char" && is_timestamp(kind(0)) && literal_datum<std::string>(*operands[1]) != nullptr) {
+    WEIR_TRY(const std::string format, date_format_of(*literal_datum<std::string>(*operands[1])));
     return fmt::format("DATE_FORMAT({}, {})", texts[0], format);
   }
   if ((name == "extract" || name == "date_part" || name == "date_trunc") && texts.size() == 2 && is_timestamp(kind(1))) {
-    const auto* const unit = constant_of<std::string>(*operands[0]);
+    const auto* const unit = literal_datum<std::string>(*operands[0]);
     if (unit == nullptr || std::ranges::find(kTimeUnits, ascii_lower(*unit)) == std::end(kTimeUnits)) return "";
     if (name == "date_trunc") return fmt::format("FLOOR({} TO {})", texts[1], ascii_upper(*unit));
     return fmt::format("CAST(EXTRACT({} FROM {}) AS {})", ascii_upper(*unit), texts[1],
                        name == "extract" ? "DECIMAL(19, 0)" : "DOUBLE");
   }
-  if (const auto* const part = name == "split_part" ? constant_of<int64_t>(*operands[2]) : nullptr; part != nullptr && *part > 0)
+  if (const auto* const part = name == "split_part" ? literal_datum<int64_t>(*operands[2]) : nullptr;
+      part != nullptr && *part > 0)
     return fmt::format("IF({0} IS NULL, {0}, COALESCE(SPLIT_INDEX({0}, {1}, {2}), ''))", texts[0], texts[1], *part - 1);
-  if ((name == "substr" || name == "substring") && kind(1) != TypeKind::kText && constant_of<int64_t>(*operands[1]) != nullptr &&
-      *constant_of<int64_t>(*operands[1]) > 0)
+  if ((name == "substr" || name == "substring") && kind(1) != TypeKind::kText &&
+      literal_datum<int64_t>(*operands[1]) != nullptr && *literal_datum<int64_t>(*operands[1]) > 0)
     return fmt::format("SUBSTRING({})", fmt::join(texts, ", "));
   if (name == "round" && texts.size() == 1 && kind(0) == TypeKind::kNumeric) return fmt::format("ROUND({}, 0)", texts[0]);
   if (name == "and" || name == "or") return fmt::format("({})", fmt::join(texts, name == "and" ? " AND " : " OR "));
@@ -204,7 +201,7 @@ Result<std::string> special_call(std::string_view name, std::span<const columnar
 // Flink has no regexp_match() and no jsonb, but has functions for a group of a match and for a scalar in a JSON text.
 Result<std::string> extraction_of(const Expression& expression, const Columns& columns) {
   const auto operands = expression.operands();
-  const auto* const group = expression.function() == "[]" ? constant_of<int64_t>(*operands[1]) : nullptr;
+  const auto* const group = expression.function() == "[]" ? literal_datum<int64_t>(*operands[1]) : nullptr;
   if (group != nullptr && operands[0]->function() == "regexp_match" && operands[0]->operands().size() == 2) {
     WEIR_TRY(const std::string text, expression_of(*operands[0]->operands()[0], columns));
     WEIR_TRY(const std::string pattern, expression_of(*operands[0]->operands()[1], columns));
@@ -213,7 +210,7 @@ Result<std::string> extraction_of(const Expression& expression, const Columns& c
   std::string path;
   const Expression* json = &expression;
   for (std::string_view step = "->>"; json->function() == step; step = "->") {
-    const auto* const field = constant_of<std::string>(*json->operands()[1]);
+    const auto* const field = literal_datum<std::string>(*json->operands()[1]);
     if (field == nullptr || field->find_first_of("'\\") != std::string::npos) return "";
     path = fmt::format("['{}']{}", *field, path);
     json = json->operands()[0].get();

@@ -7,18 +7,11 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/functions/math_v1.h"
+#include "weir/sql/optimizer/steps.h"
 #include "weir/streams/shifted_watermark.h"
 
 namespace weir::sql {
 namespace {
-
-using streams::PlanNode;
-using streams::PlanPtr;
-
-template <typename Predicate>
-bool has_step_where(const PlanNode& plan, const Predicate& matches) {
-  return matches(plan) || std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return has_step_where(*input, matches); });
-}
 
 bool may_assume_watermark(const PlanNode& step, const Catalog& catalog) {
   if (step.kind == PlanNode::Kind::kMatch) return true;  // it waits only for a lateness that is stated

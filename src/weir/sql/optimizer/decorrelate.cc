@@ -63,11 +63,6 @@ PlanPtr without_domain(const PlanPtr& plan, const std::string& domain) {
   return node;
 }
 
-bool reads_domain(const PlanNode& plan, const std::string& domain) {
-  return is_domain_leaf(plan, domain) ||
-         std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return reads_domain(*input, domain); });
-}
-
 PlanPtr with_domain(const PlanPtr& plan, const std::string& domain, const PlanPtr& values) {
   if (plan->inputs.empty()) return is_domain_leaf(*plan, domain) ? values : plan;
   auto node = std::make_shared<PlanNode>(*plan);
@@ -80,7 +75,8 @@ PlanPtr with_domain(const PlanPtr& plan, const std::string& domain, const PlanPt
 DecorrelatedPlan decorrelated(const PlanPtr& plan, const PlanNode& domain, const PlanPtr& outer_rows,
                               const std::vector<ExpressionPtr>& values, bool may_remove) {
   PlanPtr reduced = may_remove ? without_domain(plan, domain.name) : plan;
-  if (may_remove && !reads_domain(*reduced, domain.name)) return {std::move(reduced), false};
+  const auto is_domain = [&](const PlanNode& step) { return is_domain_leaf(step, domain.name); };
+  if (may_remove && !has_step_where(*reduced, is_domain)) return {std::move(reduced), false};
   return {with_domain(reduced, domain.name, grouped(outer_rows, values, {}, names_of_fields(*domain.schema))), true};
 }
 

@@ -35,9 +35,7 @@ bool is_hash_join_step(const PlanNode& step) {
 // Null if there are no conditions.
 Result<ExpressionPtr> conjunction_of(std::vector<ExpressionPtr> conditions, const PhysicalContext& context) {
   if (conditions.empty()) return nullptr;
-  Result<ExpressionPtr> all = columnar::make_call("and", std::move(conditions));
-  if (!all) return context.text.error_at(context.at, all.error());
-  return all;
+  return context.text.locate(context.at, columnar::make_call("and", std::move(conditions)));
 }
 
 // Adds `conditions` to those of `join`.
@@ -69,11 +67,6 @@ bool drop_rejected_nulls(PlanNode& join, const std::vector<ExpressionPtr>& condi
   join.keeps_left = join.keeps_left && !rejects_null_input(join, 1, conditions);
   join.keeps_right = join.keeps_right && !rejects_null_input(join, 0, conditions);
   return !join.keeps_left && !join.keeps_right;
-}
-
-void mark_join_columns(const ExpressionPtr& expression, std::vector<bool>& used, size_t first = 0) {
-  if (expression == nullptr) return;
-  for (const size_t column : columns_read(*expression)) used[first + column] = true;
 }
 
 // Removes from `conditions` those that an inner join in `input` can evaluate, and returns them in terms of that join's columns.
@@ -113,14 +106,14 @@ Result<PlanPtr> planned_for_reader(PlanNode join, std::vector<ExpressionPtr>& co
                                                   take_lower_conditions(join, 1, conditions)};
   const std::vector<ExpressionPtr> own =
       drop_rejected_nulls(join, all) ? std::exchange(conditions, {}) : std::vector<ExpressionPtr>();
-  for (const ExpressionPtr& condition : conditions) mark_join_columns(condition, output);
+  for (const ExpressionPtr& condition : conditions) mark_used(output, condition);
   const size_t left_columns = join.inputs[0]->schema->fields.size();
   std::vector<bool> used = output;
-  mark_join_columns(join.condition, used);
-  for (const ExpressionPtr& condition : own) mark_join_columns(condition, used);
+  mark_used(used, join.condition);
+  for (const ExpressionPtr& condition : own) mark_used(used, condition);
   for (const streams::JoinKey& key : join.join_keys) {
-    mark_join_columns(key.left, used);
-    mark_join_columns(key.right, used, left_columns);
+    mark_used(used, key.left);
+    mark_used(used, key.right, left_columns);
   }
   const auto middle = used.begin() + static_cast<ptrdiff_t>(left_columns);
   for (size_t input = 0; input < lower.size(); ++input) {
@@ -138,12 +131,12 @@ Result<PlanPtr> planned_for_reader(PlanNode join, std::vector<ExpressionPtr>& co
 // `step` is a kMap or a kGroup that reads a hash join, and `more` are further conditions on the rows of that join.
 Result<PlanPtr> merged_into_join(const PlanNode& step, const std::vector<ExpressionPtr>& more, const PhysicalContext& context) {
   std::vector<bool> output(step.inputs[0]->schema->fields.size());
-  for (const ExpressionPtr& column : step.columns) mark_join_columns(column, output);
+  for (const ExpressionPtr& column : step.columns) mark_used(output, column);
   for (const columnar::Aggregate& aggregate : step.aggregates) {
-    mark_join_columns(aggregate.argument, output);
-    mark_join_columns(aggregate.filter, output);
+    mark_used(output, aggregate.argument);
+    mark_used(output, aggregate.filter);
   }
-  mark_join_columns(step.ttl_time, output);
+  mark_used(output, step.ttl_time);
   std::vector<ExpressionPtr> conditions = conjuncts_of(step.condition);
   conditions.insert(conditions.end(), more.begin(), more.end());
   auto reader = std::make_shared<PlanNode>(step);
@@ -280,8 +273,7 @@ Result<PlanPtr> with_table_versions(const PlanNode& step, const TemporalMatch& m
   }
   PlanNode join = step;
   WEIR_TRY(std::vector<ExpressionPtr> conditions, keep_primary_join_keys(join, table, context));
-  std::vector<std::string> names;
-  for (const columnar::Field& field : step.inputs[1]->schema->fields) names.push_back(field.name);
+  std::vector<std::string> names = names_of_fields(*step.inputs[1]->schema);
   // A version that fails a filter still replaces the previous one.
   if (!table.conditions.empty()) {
     table.columns.push_back(all_of(table.conditions));

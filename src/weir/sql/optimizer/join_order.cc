@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 
-#include "weir/base/assert.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {
@@ -68,7 +67,14 @@ class JoinOrder {
     for (const ExpressionPtr& condition : graph_.conditions) plan_ = filtered(plan_, {condition->substitute(columns)});
     return plan_;
   }
-  ExpressionPtr column(size_t column) const { return column_of(*plan_->schema, *places_[column]); }
+  // The original columns over the current plan; null for those of parts that are not joined yet.
+  std::vector<ExpressionPtr> columns_now() const {
+    std::vector<ExpressionPtr> columns(places_.size());
+    for (size_t column = 0; column < places_.size(); ++column) {
+      if (places_[column]) columns[column] = column_of(*plan_->schema, *places_[column]);
+    }
+    return columns;
+  }
 
  private:
   void place(size_t part, size_t first) {
@@ -98,14 +104,6 @@ class JoinOrder {
     return *first;
   }
 
-  std::vector<ExpressionPtr> columns_now() const {
-    std::vector<ExpressionPtr> columns(places_.size());
-    for (size_t column = 0; column < places_.size(); ++column) {
-      if (places_[column]) columns[column] = this->column(column);
-    }
-    return columns;
-  }
-
   void add(size_t part) {
     const PlanPtr& added = graph_.parts[part];
     std::vector<ExpressionPtr> own(places_.size());
@@ -130,10 +128,8 @@ class JoinOrder {
     std::vector<ExpressionPtr> conditions;
     std::erase_if(graph_.keys, [&](const JoinKey& key) {
       if (!is_known(key.left) || !is_known(key.right)) return false;
-      Result<ExpressionPtr> equal = columnar::make_call(key.nulls_equal ? "is not distinct from" : "=",
-                                                        {key.left->substitute(now), key.right->substitute(now)});
-      WEIR_ASSERT(equal.has_value());
-      conditions.push_back(std::move(*equal));
+      conditions.push_back(
+          checked_call(key.nulls_equal ? "is not distinct from" : "=", {key.left->substitute(now), key.right->substitute(now)}));
       return true;
     });
     plan_ = filtered(plan_, conditions);
@@ -163,13 +159,7 @@ PlanPtr with_join_order(const PlanPtr& plan, bool moves_filters) {
       for (PlanPtr& part : parts.parts) part = with_join_order(part, moves_filters);
       JoinOrder order(std::move(parts));
       PlanPtr result = order.run();
-      std::vector<ExpressionPtr> columns;
-      std::vector<std::string> names;
-      for (size_t i = 0; i < plan->schema->fields.size(); ++i) {
-        columns.push_back(order.column(i));
-        names.push_back(plan->schema->fields[i].name);
-      }
-      return mapped(std::move(result), std::move(columns), std::move(names));
+      return mapped(std::move(result), order.columns_now(), names_of_fields(*plan->schema));
     }
   }
   auto node = std::make_shared<PlanNode>(*plan);

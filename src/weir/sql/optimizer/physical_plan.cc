@@ -7,15 +7,14 @@
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/optimizer/shared_steps.h"
+#include "weir/sql/optimizer/steps.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
 namespace {
 
-using streams::PlanNode;
 using streams::PlanProperties;
-using streams::PlanPtr;
 
 bool is_json_type(const columnar::Type& type) {
   return type.kind == columnar::TypeKind::kJsonb || type.element == columnar::TypeKind::kJsonb;
@@ -39,10 +38,6 @@ bool has_json_keys(const PlanNode& step) {
          std::ranges::any_of(step.join_keys, is_json_value, &streams::JoinKey::left) ||
          std::ranges::any_of(step.order, is_json_value, &columnar::SortKey::value) ||
          std::ranges::any_of(step.aggregates, aggregate_has_json_keys);
-}
-
-bool has_step_where(const PlanNode& plan, bool (*matches)(const PlanNode&)) {
-  return matches(plan) || std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return has_step_where(*input, matches); });
 }
 
 // The other steps keep their stored text, so that an edit can continue with the state of an earlier planner version.

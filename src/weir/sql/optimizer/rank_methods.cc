@@ -206,8 +206,7 @@ std::optional<RankBound> rank_bound_of(const columnar::Expression& condition, co
   if (sides.size() != 2) return std::nullopt;
   const bool is_reversed = sides[0]->literal() != nullptr;
   const std::optional<size_t> column = as_column(*sides[is_reversed ? 1 : 0]);
-  const columnar::Value* const literal = sides[is_reversed ? 0 : 1]->literal();
-  const int64_t* const number = literal == nullptr ? nullptr : std::get_if<int64_t>(&literal->datum);
+  const int64_t* const number = literal_datum<int64_t>(*sides[is_reversed ? 0 : 1]);
   const size_t input_width = rank.inputs[0]->schema->fields.size();
   if (!column || *column < input_width || number == nullptr) return std::nullopt;
   const RankFunction::Kind numbering = rank.ranks[*column - input_width].kind;

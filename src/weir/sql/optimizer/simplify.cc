@@ -22,11 +22,6 @@ struct PrunedPlan {
 
 PrunedPlan pruned(const PlanPtr& plan, const std::vector<bool>& wanted);
 
-void mark_used(std::vector<bool>& wanted, const ExpressionPtr& expression) {
-  if (expression == nullptr) return;
-  for (const size_t column : columns_read(*expression)) wanted[column] = true;
-}
-
 ExpressionPtr rebased(const ExpressionPtr& expression, const std::vector<ExpressionPtr>& columns) {
   return expression == nullptr ? nullptr : expression->substitute(columns);
 }
@@ -162,8 +157,8 @@ PrunedPlan pruned_join(const PlanNode& join, std::vector<bool> wanted) {
   return {std::move(node), std::move(columns)};
 }
 
-// Like pruned(), but the result has no other columns than the wanted ones.
-PrunedPlan pruned_exactly(const PlanPtr& plan, const std::vector<bool>& wanted) {
+// Like pruned(), but the result has no other columns than the wanted ones. They get their names in `named`.
+PrunedPlan pruned_exactly(const PlanPtr& plan, const std::vector<bool>& wanted, const Schema& named) {
   const PrunedPlan input = pruned(plan, wanted);
   std::vector<size_t> retained;
   std::vector<ExpressionPtr> columns;
@@ -172,7 +167,7 @@ PrunedPlan pruned_exactly(const PlanPtr& plan, const std::vector<bool>& wanted) 
     if (!wanted[i]) continue;
     retained.push_back(i);
     columns.push_back(input.columns[i]);
-    names.push_back(plan->schema->fields[i].name);
+    names.push_back(named.fields[i].name);
   }
   PlanPtr map = mapped(input.plan, std::move(columns), std::move(names));
   std::vector<ExpressionPtr> places = columns_at(*map->schema, retained, wanted.size());
@@ -184,7 +179,7 @@ PrunedPlan pruned_time_filter(const PlanNode& filter, std::vector<bool> wanted) 
   mark_used(wanted, filter.valid_from);
   mark_used(wanted, filter.valid_until);
   keep_one_column(wanted);
-  PrunedPlan input = pruned_exactly(filter.inputs[0], wanted);
+  PrunedPlan input = pruned_exactly(filter.inputs[0], wanted, *filter.inputs[0]->schema);
   auto node = std::make_shared<PlanNode>(filter);
   node->schema = input.plan->schema;
   node->valid_from = rebased(filter.valid_from, input.columns);
@@ -203,24 +198,14 @@ PrunedPlan pruned_match(const PlanNode& match) {
 // All inputs keep the same columns.
 PrunedPlan pruned_union(const PlanNode& all, std::vector<bool> wanted) {
   keep_one_column(wanted);
-  std::vector<size_t> retained;
-  for (size_t i = 0; i < wanted.size(); ++i) {
-    if (wanted[i]) retained.push_back(i);
-  }
   std::vector<PlanPtr> inputs;
+  std::vector<ExpressionPtr> columns;
   for (const PlanPtr& input : all.inputs) {
-    const PrunedPlan pruned_input = pruned(input, wanted);
-    std::vector<ExpressionPtr> columns;
-    std::vector<std::string> names;
-    for (const size_t i : retained) {
-      columns.push_back(pruned_input.columns[i]);
-      names.push_back(all.schema->fields[i].name);
-    }
-    inputs.push_back(mapped(pruned_input.plan, std::move(columns), std::move(names)));
+    PrunedPlan one = pruned_exactly(input, wanted, *all.schema);
+    if (inputs.empty()) columns = std::move(one.columns);  // a union has the schema of its first input
+    inputs.push_back(std::move(one.plan));
   }
-  PlanPtr node = union_all(std::move(inputs));
-  std::vector<ExpressionPtr> columns = columns_at(*node->schema, retained, wanted.size());
-  return {std::move(node), std::move(columns)};
+  return {union_all(std::move(inputs)), std::move(columns)};
 }
 
 PrunedPlan pruned_unnest(const PlanNode& expansion, const std::vector<bool>& wanted) {

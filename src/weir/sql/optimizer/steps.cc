@@ -96,14 +96,13 @@ std::optional<uint64_t> row_number_limit(const PlanNode& rank, const Expression&
   const size_t before = rank.inputs[0]->schema->fields.size();
   if (!column || *column < before || rank.ranks[*column - before].kind != streams::RankFunction::Kind::kRowNumber)
     return std::nullopt;
-  const columnar::Value* const known = sides[1]->literal();
-  const int64_t* const most = known == nullptr ? nullptr : std::get_if<int64_t>(&known->datum);
+  const int64_t* const most = literal_datum<int64_t>(*sides[1]);
   if (most == nullptr) return std::nullopt;
   return static_cast<uint64_t>(std::max<int64_t>(*most - (sign == "<" ? 1 : 0), 0));
 }
 
 // Makes the field names unique by adding a number to duplicates.
-void make_unique(Schema& schema) {
+columnar::SchemaPtr with_unique_names(Schema schema) {
   std::set<std::string_view> names;
   for (Field& field : schema.fields) {
     if (names.insert(field.name).second) continue;
@@ -112,6 +111,7 @@ void make_unique(Schema& schema) {
     field.name = std::move(name);
     names.insert(field.name);
   }
+  return std::make_shared<const Schema>(std::move(schema));
 }
 
 // Whether a time filter should be applied to an input of `step`, whose state is then bounded. A join on times is excluded,
@@ -147,11 +147,17 @@ size_t plan_depth(const PlanNode& plan) {
   return most + 1;
 }
 
-PlanPtr leaf(Kind kind, std::string name, columnar::SchemaPtr schema) {
+std::shared_ptr<PlanNode> new_step(Kind kind, columnar::SchemaPtr schema, std::vector<PlanPtr> inputs) {
   auto node = std::make_shared<PlanNode>();
   node->kind = kind;
-  node->name = std::move(name);
   node->schema = std::move(schema);
+  node->inputs = std::move(inputs);
+  return node;
+}
+
+PlanPtr leaf(Kind kind, std::string name, columnar::SchemaPtr schema) {
+  auto node = new_step(kind, std::move(schema), {});
+  node->name = std::move(name);
   return node;
 }
 
@@ -195,51 +201,36 @@ PlanPtr filtered(const PlanPtr& input, const std::vector<ExpressionPtr>& conditi
     fewer->first = first;
     rest = std::move(fewer);
   }
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kMap;
-  node->schema = rest->schema;
+  auto node = new_step(Kind::kMap, rest->schema, {rest});
   node->columns = columns_of(*rest->schema);
   node->condition = all_of(std::move(here));
-  node->inputs.push_back(std::move(rest));
   return node;
 }
 
 PlanPtr mapped(PlanPtr input, std::vector<ExpressionPtr> columns, std::vector<std::string> names) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kMap;
-  node->schema = schema_of(columns, names);
+  auto node = new_step(Kind::kMap, schema_of(columns, names), {std::move(input)});
   node->columns = std::move(columns);
-  node->inputs.push_back(std::move(input));
   return node;
 }
 
-PlanPtr extended(PlanPtr input, const std::vector<ExpressionPtr>& columns, const std::vector<std::string>& names) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kMap;
-  node->columns = columns_of(*input->schema);
+PlanPtr extended(const PlanPtr& input, const std::vector<ExpressionPtr>& columns, const std::vector<std::string>& names) {
   Schema schema = *input->schema;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    node->columns.push_back(columns[i]);
-    schema.fields.push_back({names[i], columns[i]->type()});
-  }
-  make_unique(schema);
-  node->schema = std::make_shared<const Schema>(std::move(schema));
-  node->inputs.push_back(std::move(input));
+  for (size_t i = 0; i < columns.size(); ++i) schema.fields.push_back({names[i], columns[i]->type()});
+  auto node = new_step(Kind::kMap, with_unique_names(std::move(schema)), {input});
+  node->columns = columns_of(*input->schema);
+  node->columns.insert(node->columns.end(), columns.begin(), columns.end());
   return node;
 }
 
 PlanPtr windowed(PlanPtr input, size_t time_column, int64_t window_us, int64_t slide_us) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kWindow;
   Schema schema = *input->schema;
   const columnar::Type type = schema.fields.at(time_column).type;
   schema.fields.push_back({"window_start", type});
   schema.fields.push_back({"window_end", type});
-  node->schema = std::make_shared<const Schema>(std::move(schema));
+  auto node = new_step(Kind::kWindow, std::make_shared<const Schema>(std::move(schema)), {std::move(input)});
   node->time_column = time_column;
   node->window_us = window_us;
   node->slide_us = slide_us;
-  node->inputs.push_back(std::move(input));
   return node;
 }
 
@@ -267,40 +258,30 @@ PlanPtr time_filtered(const PlanPtr& input, ExpressionPtr valid_from, Expression
     join->inputs[i] = time_filtered(input->inputs[i], moved(valid_from), moved(valid_until));
     return join;
   }
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kTimeFilter;
-  node->schema = input->schema;
+  auto node = new_step(Kind::kTimeFilter, input->schema, {input});
   node->valid_from = std::move(valid_from);
   node->valid_until = std::move(valid_until);
-  node->inputs.push_back(input);
   return node;
 }
 
 PlanPtr grouped(PlanPtr input, std::vector<ExpressionPtr> keys, std::vector<columnar::Aggregate> aggregates,
                 std::vector<std::string> names) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kGroup;
   Schema schema;
   for (const ExpressionPtr& key : keys) schema.fields.push_back({std::move(names[schema.fields.size()]), key->type()});
   for (const columnar::Aggregate& one : aggregates) schema.fields.push_back({std::move(names[schema.fields.size()]), one.type});
-  node->schema = std::make_shared<const Schema>(std::move(schema));
+  auto node = new_step(Kind::kGroup, std::make_shared<const Schema>(std::move(schema)), {std::move(input)});
   node->columns = std::move(keys);
   node->aggregates = std::move(aggregates);
-  node->inputs.push_back(std::move(input));
   return node;
 }
 
 PlanPtr joined(const PlanPtr& left, const PlanPtr& right, std::vector<streams::JoinKey> keys, bool keeps_left, bool keeps_right) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kJoin;
   Schema schema = *left->schema;
   std::ranges::copy(right->schema->fields, std::back_inserter(schema.fields));
-  make_unique(schema);
-  node->schema = std::make_shared<const Schema>(std::move(schema));
+  auto node = new_step(Kind::kJoin, with_unique_names(std::move(schema)), {left, right});
   node->join_keys = std::move(keys);
   node->keeps_left = keeps_left;
   node->keeps_right = keeps_right;
-  node->inputs = {left, right};
   return node;
 }
 
@@ -309,41 +290,30 @@ bool is_plain_inner_join(const PlanNode& step) {
 }
 
 PlanPtr union_all(std::vector<PlanPtr> inputs) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kUnion;
-  node->schema = inputs.front()->schema;
-  node->inputs = std::move(inputs);
-  return node;
+  columnar::SchemaPtr schema = inputs.front()->schema;
+  return new_step(Kind::kUnion, std::move(schema), std::move(inputs));
 }
 
 PlanPtr unnested(PlanPtr input, std::vector<ExpressionPtr> arrays, std::vector<std::string> names, bool has_ordinal,
                  bool keeps_empty) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kUnnest;
   Schema schema = *input->schema;
   for (size_t i = 0; i < arrays.size(); ++i) schema.fields.push_back({names[i], element_of(arrays[i]->type())});
   if (has_ordinal) schema.fields.push_back({names.back(), {columnar::TypeKind::kBigint}});
-  make_unique(schema);
-  node->schema = std::make_shared<const Schema>(std::move(schema));
+  auto node = new_step(Kind::kUnnest, with_unique_names(std::move(schema)), {std::move(input)});
   node->columns = std::move(arrays);
   node->has_ordinal = has_ordinal;
   node->keeps_left = keeps_empty;
-  node->inputs.push_back(std::move(input));
   return node;
 }
 
 PlanPtr ranked(PlanPtr input, std::vector<ExpressionPtr> partition, std::vector<columnar::SortKey> order,
                std::vector<streams::RankFunction> functions, std::vector<std::string> names) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = Kind::kRank;
   Schema schema = *input->schema;
   for (size_t i = 0; i < functions.size(); ++i) schema.fields.push_back({std::move(names[i]), functions[i].type});
-  make_unique(schema);
-  node->schema = std::make_shared<const Schema>(std::move(schema));
+  auto node = new_step(Kind::kRank, with_unique_names(std::move(schema)), {std::move(input)});
   node->columns = std::move(partition);
   node->order = std::move(order);
   node->ranks = std::move(functions);
-  node->inputs.push_back(std::move(input));
   return node;
 }
 

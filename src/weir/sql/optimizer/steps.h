@@ -6,6 +6,7 @@
 //   guard it.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,15 +32,28 @@ ExpressionPtr all_of(std::vector<ExpressionPtr> conditions);
 bool is_true_literal(const columnar::Expression& condition);
 // A call whose arguments are known to be valid.
 ExpressionPtr checked_call(std::string_view function, std::vector<ExpressionPtr> arguments);
+// Null unless `expression` is a literal whose datum is a T.
+template <typename T>
+const T* literal_datum(const columnar::Expression& expression) {
+  return expression.literal() == nullptr ? nullptr : std::get_if<T>(&expression.literal()->datum);
+}
 // Whether equal values of this type have one representation, unlike 1.0 and 1.00.
 bool has_canonical_form(columnar::TypeKind kind);
 
+// Whether `plan` or a step below it `matches`.
+template <typename Predicate>
+bool has_step_where(const PlanNode& plan, const Predicate& matches) {
+  return matches(plan) || std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return has_step_where(*input, matches); });
+}
+
+// A step whose other members the caller sets.
+std::shared_ptr<PlanNode> new_step(PlanNode::Kind kind, columnar::SchemaPtr schema, std::vector<PlanPtr> inputs);
 PlanPtr leaf(PlanNode::Kind kind, std::string name, columnar::SchemaPtr schema);
 // The rows of `input` for which all `conditions` are true.
 PlanPtr filtered(const PlanPtr& input, const std::vector<ExpressionPtr>& conditions);
 PlanPtr mapped(PlanPtr input, std::vector<ExpressionPtr> columns, std::vector<std::string> names);
 // Appends `columns` to those of `input`. Their names are made unique.
-PlanPtr extended(PlanPtr input, const std::vector<ExpressionPtr>& columns, const std::vector<std::string>& names);
+PlanPtr extended(const PlanPtr& input, const std::vector<ExpressionPtr>& columns, const std::vector<std::string>& names);
 // Appends window_start and window_end to `input`. `slide_us` is the interval between window starts; 0 for tumbling windows.
 PlanPtr windowed(PlanPtr input, size_t time_column, int64_t window_us, int64_t slide_us = 0);
 // A copy of the kWindow step `window` over another input.

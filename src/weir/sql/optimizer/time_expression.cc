@@ -7,17 +7,13 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/optimizer/steps.h"
 
 namespace weir::sql {
 namespace {
 
 constexpr int64_t kLongestDayUs = int64_t{26} * 3600 * 1'000'000;  // also exceeds the offset of any zone
 constexpr int64_t kTimeBoundDaysMax = 36'600;
-
-template <typename T>
-const T* literal_datum(const columnar::Expression& expression) {
-  return expression.literal() == nullptr ? nullptr : std::get_if<T>(&expression.literal()->datum);
-}
 
 // The most by which adding or subtracting `interval` moves a time.
 std::optional<int64_t> longest_span_us(const columnar::Interval* interval) {

@@ -78,10 +78,7 @@ std::optional<Closing> closing_of_window(const PlanNode& window, const PhysicalC
 
 // Holds the rows of `input` until `bound` closes, or without one until the end of the epoch.
 PlanPtr held_until_closed(const PlanPtr& input, const streams::WatermarkColumn* bound, const PhysicalContext& context) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = PlanNode::Kind::kTimeFilter;
-  node->schema = input->schema;
-  node->inputs = {input};
+  auto node = new_step(PlanNode::Kind::kTimeFilter, input->schema, {input});
   std::optional<Closing> closing;
   if (bound != nullptr) {
     closing = Closing::of(*bound, context.options.lateness_us);
@@ -212,20 +209,16 @@ Result<void> check_window_methods(const PlanNode& step, const PhysicalContext& c
       "DISTINCT");
 }
 
-// Whether `plan` has a group that emits when its windows close.
-bool has_closing_group(const PlanNode& plan) {
-  if (is_session_window(plan)) return true;
-  if (plan.kind == PlanNode::Kind::kGroup && closing_window_bound(streams::properties_of(plan)) != nullptr) return true;
-  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_closing_group(*input); });
+// Whether `step` belongs to a group that emits when its windows close.
+bool is_closing_group(const PlanNode& step) {
+  if (is_session_window(step)) return true;
+  return step.kind == PlanNode::Kind::kGroup && closing_window_bound(streams::properties_of(step)) != nullptr;
 }
 
-// Whether `plan` has a join that waits for the watermark, or whose state ends with it.
-bool has_closing_join(const PlanNode& plan) {
-  if (plan.kind == PlanNode::Kind::kJoin && plan.method != nullptr) {
-    if (plan.keeps_left || plan.keeps_right || plan.method->state(plan).growth != streams::StepState::Growth::kPerRow)
-      return true;
-  }
-  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_closing_join(*input); });
+// Whether `step` is a join that waits for the watermark, or whose state ends with it.
+bool is_closing_join(const PlanNode& step) {
+  if (step.kind != PlanNode::Kind::kJoin || step.method == nullptr) return false;
+  return step.keeps_left || step.keeps_right || step.method->state(step).growth != streams::StepState::Growth::kPerRow;
 }
 
 PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context);
@@ -258,7 +251,7 @@ PlanPtr with_final_ranks(const PlanNode& rank, const PhysicalContext& context) {
 // Makes `plan` emit each row once, when its window closes. Returns null if that is not possible.
 PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context) {
   const PlanProperties properties = streams::properties_of(*plan);
-  if (properties.is_append_only && has_closing_group(*plan)) return plan;
+  if (properties.is_append_only && has_step_where(*plan, is_closing_group)) return plan;
   if (const auto* const bound = closing_window_bound(properties)) return held_until_closed(plan, bound, context);
   if (plan->kind == PlanNode::Kind::kRank && context.catalog.rules().closes_window_functions)
     return with_final_ranks(*plan, context);
@@ -267,7 +260,7 @@ PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context) {
   const bool passes_rows = plan->kind == PlanNode::Kind::kMap || plan->kind == PlanNode::Kind::kUnnest ||
                            plan->kind == PlanNode::Kind::kUnion ||
                            (plan->kind == PlanNode::Kind::kTimeFilter && plan->ttl_us != 0);
-  if (!passes_rows) return properties.is_append_only && has_closing_join(*plan) ? plan : nullptr;
+  if (!passes_rows) return properties.is_append_only && has_step_where(*plan, is_closing_join) ? plan : nullptr;
   auto node = std::make_shared<PlanNode>(*plan);
   for (PlanPtr& input : node->inputs) {
     input = emitted_on_close(input, context);

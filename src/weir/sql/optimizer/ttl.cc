@@ -142,10 +142,7 @@ class TtlRule {
   Result<PlanPtr> expired(const Rewritten& input) {
     if (input.lifetime != Lifetime::kTimed) return input.plan;
     WEIR_TRY(const TimedPlan timed, times_.of(input.plan));
-    auto filter = std::make_shared<PlanNode>();
-    filter->kind = Kind::kTimeFilter;
-    filter->schema = timed.plan->schema;
-    filter->inputs = {timed.plan};
+    auto filter = new_step(Kind::kTimeFilter, timed.plan->schema, {timed.plan});
     filter->valid_until = streams::with_due_time(later_by(timed.time, ttl_us_), *timed.plan);
     filter->ttl_us = ttl_us_;
     return narrowed(filter, columns_of(*input.plan->schema), *input.plan->schema);
@@ -154,9 +151,7 @@ class TtlRule {
   // Removes the columns that were added to a step with `schema`.
   static PlanPtr narrowed(PlanPtr step, std::vector<ExpressionPtr> columns, const columnar::Schema& schema) {
     if (step->schema->fields.size() == columns.size()) return step;
-    std::vector<std::string> names;
-    for (const columnar::Field& field : schema.fields) names.push_back(field.name);
-    return mapped(std::move(step), std::move(columns), std::move(names));
+    return mapped(std::move(step), std::move(columns), names_of_fields(schema));
   }
 
   const PhysicalContext& context_;

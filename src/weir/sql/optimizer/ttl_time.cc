@@ -6,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/assert.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/planner/columns.h"
@@ -22,9 +21,7 @@ ExpressionPtr later_by(ExpressionPtr time, int64_t shift_us) {
   constexpr int64_t kDayUs = int64_t{24} * 3600 * 1'000'000;
   if (shift_us == 0) return time;
   const columnar::Interval shift{.days = static_cast<int32_t>(shift_us / kDayUs), .microseconds = shift_us % kDayUs};
-  const auto sum = columnar::make_call("+", {std::move(time), columnar::make_literal({{columnar::TypeKind::kInterval}, shift})});
-  WEIR_ASSERT(sum.has_value(), sum.error().message());
-  return *sum;
+  return checked_call("+", {std::move(time), columnar::make_literal({{columnar::TypeKind::kInterval}, shift})});
 }
 
 Result<TimedPlan> EventTimes::of(const PlanPtr& plan) {
@@ -111,8 +108,7 @@ Result<EventTimes::TimedStep> EventTimes::of_inputs(const PlanNode& step, size_t
 
 PlanPtr EventTimes::appended(PlanPtr input, std::vector<ExpressionPtr> columns, const columnar::Schema& schema,
                              ExpressionPtr time) {
-  std::vector<std::string> names;
-  for (const columnar::Field& field : schema.fields) names.push_back(field.name);
+  std::vector<std::string> names = names_of_fields(schema);
   std::string name;
   while (name.empty() || schema.find(name)) name = fmt::format("_event_time_{}", ++added_columns_);
   names.push_back(std::move(name));

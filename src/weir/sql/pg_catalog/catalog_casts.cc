@@ -151,18 +151,15 @@ Result<ExpressionPtr> oid_as_name(const Catalog& catalog, const ExpressionPtr& v
 
 }  // namespace
 
-Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible) {
+Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, const streams::PlanPtr& plan, size_t visible) {
   const std::span<const columnar::Field> fields = plan->schema->fields;
   const auto has_name = [](const columnar::Field& field) { return field.type.oid_alias != OidAlias::kNone; };
   if (std::ranges::none_of(fields.first(visible), has_name)) return plan;
   std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
-  std::vector<std::string> names;
-  for (size_t i = 0; i < fields.size(); ++i) {
-    names.push_back(fields[i].name);
-    if (i >= visible) continue;
+  for (size_t i = 0; i < visible; ++i) {
     WEIR_TRY(columns[i], oid_as_name(catalog, columns[i]));
   }
-  return mapped(std::move(plan), std::move(columns), std::move(names));
+  return mapped(plan, std::move(columns), names_of_fields(*plan->schema));
 }
 
 Result<ExpressionPtr> bind_option_parts(const ExpressionPtr& options, OptionPart part) {

@@ -24,6 +24,6 @@ Result<columnar::ExpressionPtr> bind_option_parts(const columnar::ExpressionPtr&
 Result<void> convert_oid_arguments(const Catalog& catalog, std::string_view function,
                                    std::vector<columnar::ExpressionPtr>& arguments);
 // Converts the columns of an OID alias type, among the first `visible` columns of `plan`, to the names that clients display.
-Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, streams::PlanPtr plan, size_t visible);
+Result<streams::PlanPtr> with_oids_as_names(const Catalog& catalog, const streams::PlanPtr& plan, size_t visible);
 
 }  // namespace weir::sql

@@ -47,4 +47,9 @@ std::vector<size_t> columns_read(const columnar::Expression& expression) {
   return columns;
 }
 
+void mark_used(std::vector<bool>& used, const columnar::ExpressionPtr& expression, size_t first) {
+  if (expression == nullptr) return;
+  for (const size_t column : columns_read(*expression)) used[first + column] = true;
+}
+
 }  // namespace weir::sql

@@ -17,5 +17,7 @@ std::vector<std::string> names_of_fields(const columnar::Schema& schema);
 std::optional<size_t> as_column(const columnar::Expression& expression);
 // The indexes of the columns that `expression` reads, without duplicates.
 std::vector<size_t> columns_read(const columnar::Expression& expression);
+// Sets the flags of these columns, which begin at `first`. `expression` may be null.
+void mark_used(std::vector<bool>& used, const columnar::ExpressionPtr& expression, size_t first = 0);
 
 }  // namespace weir::sql

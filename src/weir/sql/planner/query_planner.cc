@@ -84,7 +84,7 @@ Result<PlanPtr> QueryPlanner::optimize(Span at, PlanPtr plan) const {
 Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement& statement) {
   ad_hoc_ = {};
   WEIR_TRY(ad_hoc_.query, plan_select(statement.query, QueryRole::kAdHoc));
-  WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, std::move(ad_hoc_.query.plan), ad_hoc_.query.visible));
+  WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, ad_hoc_.query.plan, ad_hoc_.query.visible));
   WEIR_TRY(ad_hoc_.query.plan, optimize(statement.query.at, ad_hoc_.query.plan));
   WEIR_TRY(const Limits wanted, limits(statement.query));
   ad_hoc_.limit = wanted.limit;
