@@ -58,15 +58,6 @@ void convert_to_explain(Prepared& prepared, Statement& statement, const Statemen
   prepared.is_skipped = false;
 }
 
-// Null unless it is a CREATE statement.
-const Identifier* created_name(const Statement& statement) {
-  const auto name_in = [](const auto& what) -> const Identifier* {
-    if constexpr (requires { what.creation; }) return &what.name;
-    return nullptr;
-  };
-  return statement.is_explain ? nullptr : std::visit(name_in, statement.what);
-}
-
 Result<void> reject_stopped_inputs(const StatementContext& context, const Object& object) {
   if (object.kind == ObjectKind::kIndex) return {};
   for (const std::string& name : object.reads) {
@@ -202,23 +193,16 @@ Outline outline_of(std::string_view text) {
   TokenStream in(source);
   Outline outline;
   for (;;) {
-    const Result<std::optional<Statement>> statement = parse_statement(in, &outline.topics);
-    if (!statement || !*statement) break;
-    if (const Identifier* const name = created_name(**statement); name != nullptr && !name->text.empty())
+    const Result<std::optional<Statement>> next = parse_statement(in, &outline.topics);
+    if (!next || !*next) break;
+    const Statement& statement = **next;
+    if (const Identifier* const name = created_name(statement); name != nullptr && !name->text.empty() && !statement.is_explain)
       outline.creates.push_back(name->text);
-    const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
-    outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
-                        std::holds_alternative<BacktestStatement>((*statement)->what) ||
-                        std::holds_alternative<InsertStatement>((*statement)->what) ||
-                        std::holds_alternative<UpdateStatement>((*statement)->what) ||
-                        ((*statement)->is_explain && !outline.topics.empty()) ||
-                        std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
-                        std::holds_alternative<TestAlertStatement>((*statement)->what) ||
-                        std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
-                        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
-                        std::holds_alternative<AccessStatement>((*statement)->what) ||
-                        std::holds_alternative<MoveJobStatement>((*statement)->what) ||
-                        std::holds_alternative<RestoreCatalogStatement>((*statement)->what) ||
+    const auto* const shown = std::get_if<ShowStatement>(&statement.what);
+    const bool is_query = statement.is_one_of<SelectStatement, BacktestStatement, InsertStatement, UpdateStatement,
+                                              CreateTableAsStatement, TestAlertStatement, RefreshViewStatement,
+                                              SubscribeStatement, AccessStatement, MoveJobStatement, RestoreCatalogStatement>();
+    outline.has_query = outline.has_query || is_query || (statement.is_explain && !outline.topics.empty()) ||
                         (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->kind == "job" ||
                                               shown->kind == "watermark" || shown->kind == "warning" ||
                                               shown->kind == "waiting firing" || shown->name.text.starts_with(kTopicsSchema)));

@@ -159,11 +159,7 @@ struct RefreshView {
 struct Backtest;  // backtest.h
 // An ad hoc query. The result has the first `names.size()` columns of the plan; the others are only for sorting.
 struct SelectRows {
-  struct Order {
-    size_t column;
-    columnar::SortOrder order;
-    friend bool operator==(const Order&, const Order&) = default;
-  };
+  using Order = ResultOrder;
   streams::PlanPtr plan;
   std::vector<std::string> names;  // may contain duplicates
   std::vector<Order> order;

@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/sql/catalog.h"
-#include "weir/sql/parser/syntax.h"
+#include "weir/sql/parser/parser.h"
 #include "weir/sql/pg_catalog/session_context.h"
 
 namespace weir::sql {
@@ -30,11 +30,9 @@ columnar::ZoneContext zone_of_setting(const std::optional<std::string>& value) {
 }
 
 columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalog& catalog) {
-  const auto is_create = [](const auto& what) {
-    if constexpr (requires { what.creation; }) return !what.name.text.empty();  // EXPLAIN SELECT has no name
-    return false;
-  };
-  if (catalog.session() != nullptr && !std::visit(is_create, statement.what)) return zone_of_session(*catalog.session());
+  const Identifier* const name = created_name(statement);
+  const bool is_create = name != nullptr && !name->text.empty();  // EXPLAIN SELECT has no name
+  if (catalog.session() != nullptr && !is_create) return zone_of_session(*catalog.session());
   const PlannerRules rules = catalog.rules();
   return {.zone = {},
           .has_zone_names = rules.has_zone_names,

@@ -18,23 +18,9 @@ bool calls_function_with_effect(const Token& name, const Token& next) {
   return is_name && next.is_symbol("(") && std::ranges::find(kFunctionsWithEffects, name.text) != std::end(kFunctionsWithEffects);
 }
 
-// Null for a statement that is not a CREATE.
-const Identifier* name_created_by(const Statement& statement) {
-  return std::visit(
-      [](const auto& what) -> const Identifier* {
-        if constexpr (requires { what.creation; })
-          return &what.name;
-        else
-          return nullptr;
-      },
-      statement.what);
-}
-
 bool only_reads(const Statement& statement) {
-  if (std::holds_alternative<SelectStatement>(statement.what) || std::holds_alternative<ShowStatement>(statement.what) ||
-      std::holds_alternative<SubscribeStatement>(statement.what) || std::holds_alternative<BacktestStatement>(statement.what))
-    return true;
-  return statement.is_explain && name_created_by(statement) != nullptr;
+  if (statement.is_one_of<SelectStatement, ShowStatement, SubscribeStatement, BacktestStatement>()) return true;
+  return statement.is_explain && created_name(statement) != nullptr;
 }
 
 bool is_shared_declaration(const Statement& statement) {
@@ -73,7 +59,7 @@ std::vector<std::string> defined_names(std::string_view text) {
     const Result<std::optional<Statement>> next = parse_statement(in);
     if (!next || !*next) return names;
     const Statement& statement = **next;
-    const Identifier* const name = name_created_by(statement);
+    const Identifier* const name = created_name(statement);
     if (name != nullptr && !name->text.empty() && !statement.is_explain && !is_shared_declaration(statement))
       names.push_back(name->text);
   }

@@ -192,6 +192,25 @@ Span declaration_span(std::span<const Token> tokens, const Identifier& column) {
   return {first[-1].at.begin, end->at.begin};
 }
 
+std::vector<const Select*> queries_in(const Statement& statement) {
+  const auto& what = statement.what;
+  if (const auto* const view = std::get_if<CreateViewStatement>(&what)) return {&view->query};
+  if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) return {&sink->query};
+  if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) return {&alert->query};
+  std::vector<const Select*> queries;
+  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
+    for (const VariableDeclaration& variable : dashboard->variables) {
+      if (variable.query) queries.push_back(&variable.query->query);
+    }
+    for (const PanelDeclaration& panel : dashboard->panels) {
+      if (panel.query) queries.push_back(&panel.query->query);
+    }
+  } else if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&what)) {
+    if (const SelectStatement* const select = query_of(*endpoint)) queries.push_back(&select->query);
+  }
+  return queries;
+}
+
 struct TableReferences {
   std::vector<const Relation*> relations;
   bool has_star = false;
@@ -200,20 +219,7 @@ struct TableReferences {
 TableReferences references_to_table(std::string_view statement, const Statement& parsed, std::string_view table) {
   TextEdits unused;
   RelationRenamer finder(statement, table, {table}, unused);
-  const auto& what = parsed.what;
-  if (const auto* const view = std::get_if<CreateViewStatement>(&what)) finder.rename_in(view->query);
-  if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) finder.rename_in(sink->query);
-  if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) finder.rename_in(alert->query);
-  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
-    const auto find_in = [&](const std::optional<SelectStatement>& one) {
-      if (one) finder.rename_in(one->query);
-    };
-    for (const VariableDeclaration& variable : dashboard->variables) find_in(variable.query);
-    for (const PanelDeclaration& panel : dashboard->panels) find_in(panel.query);
-  }
-  if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&what)) {
-    if (const SelectStatement* const select = query_of(*endpoint)) finder.rename_in(select->query);
-  }
+  for (const Select* const query : queries_in(parsed)) finder.rename_in(*query);
   return {finder.references(), finder.has_star()};
 }
 
@@ -274,7 +280,6 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
     if (options != nullptr && find_option(*options, "topic") == nullptr) set_topic_in(edits, *options, (*parsed)->at, from);
   };
   const auto& what = (*parsed)->what;
-  const Select* query = nullptr;
   if (const auto* const source = std::get_if<CreateSourceStatement>(&what)) {
     rename(source->name);
     if (source->name.text == from) keep_dead_letter_topic(edits, source->options, from);
@@ -286,22 +291,12 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
     rename(index->view);
   } else if (const auto* const view = std::get_if<CreateViewStatement>(&what)) {
     rename(view->name);
-    query = &view->query;
   } else if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) {
     rename(sink->name, &sink->options);
-    query = &sink->query;
-  } else if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) {
-    query = &alert->query;
   } else if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
     rename(dashboard->name);
-    const auto rename_in = [&](const std::optional<SelectStatement>& one) {
-      if (one) RelationRenamer(statement, from, target, edits, true).rename_in(one->query);
-    };
-    for (const VariableDeclaration& variable : dashboard->variables) rename_in(variable.query);
-    for (const PanelDeclaration& panel : dashboard->panels) rename_in(panel.query);
   } else if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&what)) {
     rename(endpoint->name);
-    if (const SelectStatement* const select = query_of(*endpoint)) query = &select->query;
     if (const auto* const insert = std::get_if<InsertStatement>(&endpoint->body)) {
       rename(insert->table);
       // The old name may qualify columns.
@@ -309,7 +304,8 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
         edits.insert(insert->table.at.end, " AS " + print_name(insert->table.bare()));
     }
   }
-  if (query != nullptr) RelationRenamer(statement, from, target, edits).rename_in(*query);
+  for (const Select* const query : queries_in(**parsed))
+    RelationRenamer(statement, from, target, edits, (*parsed)->is_one_of<CreateDashboardStatement>()).rename_in(*query);
   return edits.apply(statement);
 }
 

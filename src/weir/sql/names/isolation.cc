@@ -15,11 +15,6 @@
 namespace weir::sql {
 namespace {
 
-template <typename... Kinds>
-bool is_statement_among(const Statement& statement) {
-  return (std::holds_alternative<Kinds>(statement.what) || ...);
-}
-
 // Whether the statement can affect only the objects that it names. A new kind of statement is rejected until it is listed here.
 bool affects_only_its_names(const Statement& statement, std::string_view schema) {
   if (const auto* const create = std::get_if<CreateSchemaStatement>(&statement.what)) return create->name.text == schema;
@@ -29,12 +24,12 @@ bool affects_only_its_names(const Statement& statement, std::string_view schema)
     const auto is_own = [&](const Identifier& name) { return name.text == schema; };
     return drop->kind == "schema" ? std::ranges::all_of(drop->names, is_own) : !drop->is_cascade && !drop->is_forced;
   }
-  return is_statement_among<SelectStatement, ShowStatement, SubscribeStatement, BacktestStatement, RefreshViewStatement,
-                            CreateSourceStatement, CreateConnectorStatement, CreateTableStatement, CreateTableAsStatement,
-                            CreateViewStatement, CreateSinkStatement, CreateAlertStatement, CreateIndexStatement,
-                            CreateDashboardStatement, CreateFunctionStatement, InsertStatement, UpdateStatement,
-                            AlterTableStatement, CommentStatement, PauseStatement, VersionStatement, RefreshStatement,
-                            SilenceStatement, CreateEndpointStatement>(statement);
+  return statement
+      .is_one_of<SelectStatement, ShowStatement, SubscribeStatement, BacktestStatement, RefreshViewStatement,
+                 CreateSourceStatement, CreateConnectorStatement, CreateTableStatement, CreateTableAsStatement,
+                 CreateViewStatement, CreateSinkStatement, CreateAlertStatement, CreateIndexStatement, CreateDashboardStatement,
+                 CreateFunctionStatement, InsertStatement, UpdateStatement, AlterTableStatement, CommentStatement, PauseStatement,
+                 VersionStatement, RefreshStatement, SilenceStatement, CreateEndpointStatement>();
 }
 
 class Isolation {

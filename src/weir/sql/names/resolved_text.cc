@@ -27,11 +27,7 @@ bool begins_utf8_character(char c) { return (static_cast<unsigned char>(c) & 0xc
 // Null unless it is a CREATE statement.
 const Identifier* name_of_new_object(const Statement& statement) {
   if (const auto* const table = std::get_if<CreateTableAsStatement>(&statement.what)) return &table->name;
-  const auto name_in = [](const auto& what) -> const Identifier* {
-    if constexpr (requires { what.creation; }) return &what.name;
-    return nullptr;
-  };
-  return std::visit(name_in, statement.what);
+  return created_name(statement);
 }
 
 bool names_functions(const Statement& statement) {

@@ -30,4 +30,12 @@ Result<std::optional<Statement>> parse_first_statement(const SourceText& text) {
   return parse_statement(tokens);
 }
 
+const Identifier* created_name(const Statement& statement) {
+  const auto name_in = [](const auto& what) -> const Identifier* {
+    if constexpr (requires { what.creation; }) return &what.name;
+    return nullptr;
+  };
+  return std::visit(name_in, statement.what);
+}
+
 }  // namespace weir::sql

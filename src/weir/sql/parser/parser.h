@@ -20,5 +20,8 @@ namespace weir::sql {
 Result<std::optional<Statement>> parse_statement(TokenStream& in, std::vector<std::string>* topics = nullptr);
 
 Result<std::optional<Statement>> parse_first_statement(const SourceText& text);
+// The name in a CREATE statement that has a CreateMode, even after EXPLAIN. It is empty for EXPLAIN SELECT and for an index
+// without a name. Null for other statements.
+const Identifier* created_name(const Statement& statement);
 
 }  // namespace weir::sql

@@ -58,6 +58,12 @@ class SourceText {
                                                          std::string_view summary, std::string_view hint = {}) const;
   // Returns `error` positioned at `at`. The SQLSTATE is preserved, and so is the hint unless `hint` is given.
   [[nodiscard]] std::unexpected<Error> error_at(Span at, const Error& error, std::string_view hint = {}) const;
+  // Returns `result`, with its error positioned in the same way.
+  template <typename T>
+  Result<T> locate(Span at, Result<T> result) const {
+    if (!result) return error_at(at, result.error());
+    return result;
+  }
 
  private:
   std::string_view text_;

@@ -383,6 +383,11 @@ struct Statement {
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME
+
+  template <typename... Kinds>
+  bool is_one_of() const {
+    return (std::holds_alternative<Kinds>(what) || ...);
+  }
 };
 
 }  // namespace weir::sql

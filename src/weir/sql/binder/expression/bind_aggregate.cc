@@ -174,13 +174,10 @@ Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
   WEIR_TRY(ExpressionPtr filter, filter_of(expr));
   if (name.text == "array_agg" && argument != nullptr) {
     WEIR_TRY(std::vector<SortKey> by, collection_order(expr, argument));
-    Result<Aggregate> result = columnar::make_collection(std::move(argument), std::move(by), expr.is_distinct, std::move(filter));
-    if (!result) return text_.error_at(name.at, result.error());
-    return result;
+    return text_.locate(name.at,
+                        columnar::make_collection(std::move(argument), std::move(by), expr.is_distinct, std::move(filter)));
   }
-  Result<Aggregate> result = columnar::make_aggregate(name.text, std::move(argument), expr.is_distinct, std::move(filter));
-  if (!result) return text_.error_at(name.at, result.error());
-  return result;
+  return text_.locate(name.at, columnar::make_aggregate(name.text, std::move(argument), expr.is_distinct, std::move(filter)));
 }
 
 // Collects the values of the group into an array.

@@ -38,11 +38,6 @@ Result<columnar::Value> constant_fraction(const ExpressionPtr& fraction) {
   return columnar::constant(*number);
 }
 
-Result<ExpressionPtr> bind_aggregate_filter(Binder& binder, const Expr& call) {
-  if (call.filter == nullptr) return ExpressionPtr();
-  return binder.bind_operand(*call.filter);
-}
-
 Result<columnar::Aggregate> make_approx_percentile(ExpressionPtr value, const ExpressionPtr& fraction, ExpressionPtr filter) {
   WEIR_TRY(const columnar::Value known, constant_fraction(fraction));
   // A NULL fraction has a NULL result, as in percentile_cont.
@@ -88,10 +83,8 @@ Result<columnar::Aggregate> bind_extended_aggregate(Binder& binder, const Expr& 
   if (entry.arguments == 2) {
     WEIR_TRY(second, binder.bind_operand(*call.operands[1]));
   }
-  WEIR_TRY(const ExpressionPtr filter, bind_aggregate_filter(binder, call));
-  Result<columnar::Aggregate> aggregate = make_extended_call(entry.function, value, second, filter);
-  if (!aggregate) return text.error_at(name.at, aggregate.error());
-  return aggregate;
+  WEIR_TRY(const ExpressionPtr filter, binder.filter_of(call));
+  return text.locate(name.at, make_extended_call(entry.function, value, second, filter));
 }
 
 Result<std::optional<columnar::Aggregate>> bind_constant_percentile(Binder& binder, const Expr& call,
@@ -109,10 +102,8 @@ Result<std::optional<columnar::Aggregate>> bind_constant_percentile(Binder& bind
       {},
       order.order.has_wide_json_numbers};
   if (!columnar::make_percentile(percentile, order.value, nullptr)) return std::nullopt;
-  WEIR_TRY(ExpressionPtr filter, bind_aggregate_filter(binder, call));
-  Result<columnar::Aggregate> aggregate = columnar::make_percentile(percentile, order.value, std::move(filter));
-  if (!aggregate) return binder.text().error_at(call.words[0].at, aggregate.error());
-  return std::move(*aggregate);
+  WEIR_TRY(ExpressionPtr filter, binder.filter_of(call));
+  return binder.text().locate(call.words[0].at, columnar::make_percentile(percentile, order.value, std::move(filter)));
 }
 
 void list_extended_aggregates(columnar::Signatures& list) {

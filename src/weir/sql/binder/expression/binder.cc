@@ -99,6 +99,12 @@ Result<ExpressionPtr> Binder::column_value(const Expr& expr) {
   return columnar::make_cast(std::move(result), {columnar::TypeKind::kText});
 }
 
+Result<columnar::Value> bind_constant(const SourceText& text, const Identifier& written, const columnar::Type& type) {
+  WEIR_TRY(const ExpressionPtr cast,
+           text.locate(written.at, columnar::make_cast(columnar::make_literal({{}, written.text}), type)));
+  return text.locate(written.at, columnar::constant(*cast));
+}
+
 void collect_conjuncts(const Expr& expr, std::vector<const Expr*>& conjuncts) {
   if (expr.kind != Expr::Kind::kAnd) {
     conjuncts.push_back(&expr);
@@ -117,9 +123,7 @@ Result<std::vector<ExpressionPtr>> Binder::conditions(const Expr& expr) {
   for (const Expr* part : parts) {
     condition_ = part;
     WEIR_TRY(ExpressionPtr condition, value(*part));
-    Result<ExpressionPtr> checked = columnar::as_condition(clause_, std::move(condition));
-    if (!checked) return text_.error_at(part->at, checked.error());
-    conditions.push_back(std::move(*checked));
+    WEIR_TRY(conditions.emplace_back(), text_.locate(part->at, columnar::as_condition(clause_, std::move(condition))));
   }
   return conditions;
 }

@@ -101,6 +101,7 @@ class Binder {
   Result<ExpressionPtr> window_aggregate(const Expr& expr, const AggregateWindow& window);
   // Binds an aggregate that is not computed from other aggregates.
   Result<columnar::Aggregate> aggregate_of(const Expr& expr);
+  Result<ExpressionPtr> filter_of(const Expr& expr);  // null without FILTER
   // Binds a set-returning function as the array of its rows. A non-empty `function` replaces the name in `expr`.
   Result<ExpressionPtr> set_function_array(const Expr& expr, std::string_view function = {});
 
@@ -147,7 +148,6 @@ class Binder {
   Result<ExpressionPtr> scoped_call(const Expr& expr, std::vector<ExpressionPtr>& arguments) const;
   // bind_aggregate.cc
   Result<ExpressionPtr> aggregate(const Expr& expr);
-  Result<ExpressionPtr> filter_of(const Expr& expr);  // null without FILTER
   Result<void> check_aggregate(const Expr& expr) const;
   Result<ExpressionPtr> add_aggregate(const Expr& expr, Result<columnar::Aggregate> one);
   // An aggregate that is computed from other aggregates.
@@ -184,6 +184,8 @@ class Binder {
   std::vector<size_t> aggregated_columns_;  // that the current aggregate reads, also through its subqueries
 };
 
+// The value of the quoted literal `written` as `type`.
+Result<columnar::Value> bind_constant(const SourceText& text, const Identifier& written, const columnar::Type& type);
 // Resolves a type name.
 Result<columnar::Type> bind_type(const SourceText& text, const TypeName& name);
 // These classify a function by name, without regard to its arguments.

@@ -39,11 +39,9 @@ PlannerRules FunctionScope::current_rules() { return current() == nullptr ? Plan
 size_t FunctionScope::random_uses() { return current() == nullptr ? 0 : current()->random_uses_; }
 
 FunctionScope::Use FunctionScope::use_in(const Statement& statement) {
-  const auto& what = statement.what;
-  const bool runs_once = std::holds_alternative<SelectStatement>(what) || std::holds_alternative<InsertStatement>(what) ||
-                         std::holds_alternative<UpdateStatement>(what) || std::holds_alternative<CreateTableAsStatement>(what);
-  const auto* const view = std::get_if<CreateViewStatement>(&what);  // EXPLAIN SELECT has no name
-  if (std::holds_alternative<SubscribeStatement>(what) || (view != nullptr && view->name.text.empty())) return Use::kSubscription;
+  const bool runs_once = statement.is_one_of<SelectStatement, InsertStatement, UpdateStatement, CreateTableAsStatement>();
+  const auto* const view = std::get_if<CreateViewStatement>(&statement.what);  // EXPLAIN SELECT has no name
+  if (statement.is_one_of<SubscribeStatement>() || (view != nullptr && view->name.text.empty())) return Use::kSubscription;
   return runs_once ? Use::kAdHoc : Use::kStored;
 }
 

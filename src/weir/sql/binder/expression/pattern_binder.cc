@@ -80,8 +80,7 @@ Result<ExpressionPtr> PatternBinder::bind_pattern_call(const Expr& expr, Binder&
     for (const ExprPtr& operand : expr.operands) {
       WEIR_TRY(arguments.emplace_back(), binder.bind_operand(*operand));
     }
-    result = bind_navigation(name.text, arguments, !copies.empty());
-    if (!result) return text_.error_at(name.at, result.error());
+    WEIR_TRY(result, text_.locate(name.at, bind_navigation(name.text, arguments, !copies.empty())));
   } else {
     grouping_.positions.clear();  // the aggregates of two variables can have the same text
     const Expr* const outer = std::exchange(aggregate_call_, &expr);
@@ -138,10 +137,8 @@ Result<ExpressionPtr> PatternBinder::bind(const Expr& expr, std::string_view cla
     } else {
       value.aggregate = grouping_.aggregates[column - width];
     }
-    const Result<ExpressionPtr> added =
-        add_value(std::move(value), column < width ? std::set<size_t>() : named_copies_[column - width], into);
-    if (!added) return text_.error_at(expr.at, added.error());
-    by[column] = *added;
+    std::set<size_t> copies = column < width ? std::set<size_t>() : named_copies_[column - width];
+    WEIR_TRY(by[column], text_.locate(expr.at, add_value(std::move(value), std::move(copies), into)));
   }
   return (*typed)->substitute(by);
 }

@@ -140,11 +140,8 @@ void set_source_plan(const streams::SourceDefinition& source, bool has_watermark
   if (source.key.empty() || has_watermark)
     object.event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};
   if (source.key.empty()) return;
-  auto latest = std::make_shared<streams::PlanNode>();
-  latest->kind = streams::PlanNode::Kind::kUpsert;
-  latest->schema = source.schema;
+  auto latest = new_step(streams::PlanNode::Kind::kUpsert, source.schema, {object.plan});
   latest->key = object.key = source.key;
-  latest->inputs = {object.plan};
   object.plan = std::move(latest);
 }
 

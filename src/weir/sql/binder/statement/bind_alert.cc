@@ -283,12 +283,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
     alert.notifications.push_back(std::move(notification));
   }
   WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
-  auto object = std::make_shared<Object>();
-  object->kind = ObjectKind::kAlert;
+  auto object = new_object(context, ObjectKind::kAlert, statement.name.text);
   object->alert_kind = alert.kind;
   WEIR_TRY(object->on_change, bind_on_change(context.text, statement.options));
-  object->name = statement.name.text;
-  object->text = text.at(context.at);
   object->reads = planner.reads();
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   alert.plan = object->physical_plan;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/expression/expression.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/session_time_zone.h"
@@ -18,13 +19,6 @@ namespace {
 constexpr size_t kSilenceValuesMax = 1000;  // per column
 constexpr size_t kSilenceCommentBytesMax = 4096;
 constexpr size_t kFiringIdDigits = 16;
-
-Result<columnar::Value> bind_alert_constant(const SourceText& text, const Identifier& written, const columnar::Type& type) {
-  const auto cast = columnar::make_cast(columnar::make_literal({columnar::Type{}, written.text}), type);
-  Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
-  if (!value) return text.error_at(written.at, value.error());
-  return value;
-}
 
 // The values of each column, by column name. NULL has none.
 using AlertValues = std::map<std::string, std::vector<columnar::Value>>;
@@ -45,7 +39,7 @@ Result<AlertValues> bind_alert_values(const SourceText& text, const Identifier& 
                            fmt::format("a silence can list at most {} values for a column", kSilenceValuesMax));
     std::vector<columnar::Value>& converted = bound[column.text];
     for (const Identifier& value : values) {
-      WEIR_TRY(columnar::Value one, bind_alert_constant(text, value, schema.fields[number].type));
+      WEIR_TRY(columnar::Value one, bind_constant(text, value, schema.fields[number].type));
       converted.push_back(std::move(one));
     }
   }
@@ -65,7 +59,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const SilenceSt
   if (statement.duration) {
     WEIR_TRY(change.duration_us, bind_duration_text(text, *statement.duration, false));
   } else if (statement.until) {
-    WEIR_TRY(const columnar::Value until, bind_alert_constant(text, *statement.until, {columnar::TypeKind::kTimestamptz}));
+    WEIR_TRY(const columnar::Value until, bind_constant(text, *statement.until, {columnar::TypeKind::kTimestamptz}));
     change.until_us = std::get<int64_t>(until.datum);
   } else if (statement.firing) {
     change.firing = statement.firing->text;

@@ -33,11 +33,6 @@ void note_text_inputs(std::string_view sql, Dashboard::Query& query) {
   }
 }
 
-bool has_source_leaf(const streams::PlanNode& plan) {
-  return plan.kind == streams::PlanNode::Kind::kSource ||
-         std::ranges::any_of(plan.inputs, [](const streams::PlanPtr& input) { return has_source_leaf(*input); });
-}
-
 // Checks the query with the defaults of the variables, and adds it to `dashboard`.
 Result<PreparedPanel> add_dashboard_query(const StatementContext& context, const SelectStatement& statement,
                                           Dashboard::Query query, Dashboard& dashboard) {
@@ -51,7 +46,7 @@ Result<PreparedPanel> add_dashboard_query(const StatementContext& context, const
     if (read == nullptr || read->kind != ObjectKind::kSystemTable || is_system_view(name)) query.reads.push_back(name);
   }
   query.uses_time_range = panel.is_filtered;
-  query.reads_topics = has_source_leaf(*rows.plan);
+  query.reads_topics = has_step_where(*rows.plan, [](const PlanNode& step) { return step.kind == PlanNode::Kind::kSource; });
   note_query_inputs(context.catalog, panel.statement.reads, query);
   query.is_append_only = !query.reads_clock && is_append_only(*panel.logical_plan, context.catalog);
   dashboard.queries.push_back(std::move(query));
@@ -83,11 +78,7 @@ Result<void> add_dashboard_variable(const StatementContext& context, const Varia
   if (declared.type) {
     WEIR_TRY(const columnar::Type type, bind_type(context.text, *declared.type));
     variable.type = name_of(type);
-    if (declared.default_value) {
-      const Result<ExpressionPtr> cast = columnar::make_cast(columnar::make_literal({{}, declared.default_value->text}), type);
-      const Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
-      if (!value) return context.text.error_at(declared.default_value->at, value.error());
-    }
+    if (declared.default_value) WEIR_CHECK(bind_constant(context.text, *declared.default_value, type));
   }
   if (declared.query) {
     variable.query = dashboard.queries.size();
@@ -175,10 +166,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateDas
     reads.insert(alert->value.text);
   }
   for (const Dashboard::Query& query : dashboard.queries) reads.insert(query.reads.begin(), query.reads.end());
-  auto object = std::make_shared<Object>();
-  object->kind = ObjectKind::kDashboard;
-  object->name = statement.name.text;
-  object->text = context.text.at(context.at);
+  auto object = new_object(context, ObjectKind::kDashboard, statement.name.text);
   dashboard.text_hash = std::hash<std::string>()(object->text);
   object->reads.assign(reads.begin(), reads.end());
   object->dashboard = std::make_shared<const Dashboard>(std::move(dashboard));

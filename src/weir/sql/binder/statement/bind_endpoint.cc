@@ -42,10 +42,7 @@ Result<Endpoint::Parameter> bind_endpoint_parameter(const SourceText& text, cons
                                 source == ParameterSource::kRequest ? declared.name.text : declared.source_name.text};
   if (declared.has_default) parameter.default_value = columnar::Value{type, {}};
   if (!declared.default_value) return parameter;
-  const Result<ExpressionPtr> cast = columnar::make_cast(columnar::make_literal({{}, declared.default_value->text}), type);
-  Result<columnar::Value> value = cast ? columnar::constant(**cast) : fail(cast.error());
-  if (!value) return text.error_at(declared.default_value->at, value.error());
-  parameter.default_value = std::move(*value);
+  WEIR_TRY(parameter.default_value, bind_constant(text, *declared.default_value, type));
   return parameter;
 }
 
@@ -331,7 +328,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateEnd
   const columnar::LiteralClock clock(kDashboardCheckTimeUs);
   WEIR_TRY(endpoint.statement, check_endpoint_body(context, statement, endpoint.parameter_types()));
   WEIR_CHECK(set_endpoint_columns(context.text, statement.body_at, endpoint));
-  auto object = std::make_shared<Object>();
+  auto object = new_object(context, ObjectKind::kEndpoint, statement.name.text);
   for (const std::string& name : endpoint.statement->reads) {
     const ObjectPtr read = catalog.find(name);
     if (read == nullptr || read->kind != ObjectKind::kSystemTable || is_system_view(name)) object->reads.push_back(name);
@@ -347,9 +344,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateEnd
     endpoint.is_polled = query.reads_clock;
     warning = analyze_endpoint_query(context, endpoint);
   }
-  object->kind = ObjectKind::kEndpoint;
-  object->name = statement.name.text;
-  object->text = context.text.at(context.at);
   object->endpoint = std::make_shared<const Endpoint>(std::move(endpoint));
   return Prepared{
       .tag = "CREATE ENDPOINT", .what = CreateEndpoint{std::move(object)}, .warning = std::move(warning), .has_new_syntax = true};

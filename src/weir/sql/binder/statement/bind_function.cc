@@ -158,10 +158,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateFun
   Result<FunctionCalls> calls = check_function_body(context, statement.is_quoted_body, *function);
   if (!calls) return function_body_error(text, statement.body, calls.error());
 
-  auto object = std::make_shared<Object>();
-  object->kind = ObjectKind::kFunction;
-  object->name = statement.name.text;
-  object->text = text.at(context.at);
+  auto object = new_object(context, ObjectKind::kFunction, statement.name.text);
   object->function = function;
   calls->add_names_to(object->reads);
   if (!object->reads.empty()) object->calls = std::make_shared<const FunctionCalls>(std::move(*calls));

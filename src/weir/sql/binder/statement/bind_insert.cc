@@ -199,9 +199,7 @@ Result<ExpressionPtr> cast_for_assignment(const SourceText& text, Span at, Expre
         fmt::format("column \"{}\" is of type {} but expression is of type {}", column.name, name_of(column.type), name_of(from)),
         fmt::format("cast the expression: CAST(value AS {})", name_of(column.type)));
   }
-  Result<ExpressionPtr> result = columnar::make_cast(std::move(value), column.type);
-  if (!result) return text.error_at(at, result.error());
-  return result;
+  return text.locate(at, columnar::make_cast(std::move(value), column.type));
 }
 
 Result<ExpressionPtr> default_expression(const std::string& default_text, const columnar::Field& column,
@@ -216,9 +214,8 @@ Result<ExpressionPtr> default_expression(const std::string& default_text, const 
   WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "DEFAULT").value(expr));
   WEIR_TRY(value, cast_for_assignment(text, expr.at, std::move(value), column));
   if (columnar::is_volatile(*value) || columnar::GenericPlanning::parameter_count()) return value;
-  Result<columnar::Value> known = columnar::constant(*value);
-  if (!known) return text.error_at(expr.at, known.error());
-  return columnar::make_literal(std::move(*known));
+  WEIR_TRY(columnar::Value known, text.locate(expr.at, columnar::constant(*value)));
+  return columnar::make_literal(std::move(known));
 }
 
 Result<columnar::Value> default_value(const std::string& default_text, const columnar::Field& column,
@@ -289,10 +286,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
       const columnar::Field& column = schema.fields[targets[i]];
       WEIR_TRY(ExpressionPtr value, Binder(text, no_columns, "VALUES").value(*row[i]));
       WEIR_TRY(value, cast_for_assignment(text, row[i]->at, std::move(value), column));
-      Result<columnar::Value> known = columnar::constant(*value);
-      if (!known) return text.error_at(row[i]->at, known.error());
-      WEIR_CHECK(count_value_bytes(text, row_at, {&*known, 1}, bytes));
-      values[targets[i]] = std::move(*known);
+      WEIR_TRY(values[targets[i]], text.locate(row[i]->at, columnar::constant(*value)));
+      WEIR_CHECK(count_value_bytes(text, row_at, {&values[targets[i]], 1}, bytes));
     }
     for (size_t i = 0; i < declared && text.parameters() == nullptr; ++i) {
       if (!constraints.required[i] || !values[i].is_null()) continue;

@@ -12,8 +12,7 @@ Result<SelectRows> select_rows_of(const StatementContext& context, const SelectS
   const PhysicalContext physical{.text = context.text, .at = statement.query.at, .catalog = context.catalog, .is_ad_hoc = true};
   WEIR_TRY(PlanPtr plan, physical_plan(query.plan, physical));
   WEIR_TRY(plan, with_catalog_types(std::move(plan), query.catalog_types));
-  SelectRows rows{.plan = std::move(plan), .names = std::move(query.names), .now = context.text.now()};
-  for (const ResultOrder& by : query.order) rows.order.push_back({by.column, by.order});
+  SelectRows rows{.plan = std::move(plan), .names = std::move(query.names), .order = query.order, .now = context.text.now()};
   rows.is_ordered = !statement.query.order.empty() || query.has_view_order;
   rows.limit = ordered.limit;
   rows.offset = ordered.offset;

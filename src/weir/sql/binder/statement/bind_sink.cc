@@ -187,8 +187,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   std::vector<Option> state_options;
   std::ranges::copy_if(statement.options, std::back_inserter(state_options), is_state_option);
   WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
-  auto object = std::make_shared<Object>();
-  object->kind = ObjectKind::kSink;
+  auto object = new_object(context, ObjectKind::kSink, statement.name.text);
   WEIR_TRY(object->on_change, bind_on_change(text, statement.options));
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   const Option* const named_key = connector == nullptr ? find_option(statement.options, "key") : nullptr;
@@ -201,8 +200,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   if (where.is_text) {
     WEIR_TRY(value, text_column(text, query, where.format_at));
   }
-  object->name = statement.name.text;
-  object->text = text.at(context.at);
   object->reads = planner.reads();
   if (connector != nullptr) {
     object->dead_letter_topic = std::exchange(where.topic, {});

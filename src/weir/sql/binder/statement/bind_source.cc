@@ -122,9 +122,8 @@ Result<void> bind_watermark(const SourceText& text, const WatermarkClause& water
   WEIR_TRY(ExpressionPtr bound, Binder(text, no_columns, "WATERMARK").value(delay));
   const Result<ExpressionPtr> interval = columnar::make_cast(std::move(bound), {TypeKind::kInterval}, true);
   if (!interval) return text.error_at(delay.at, interval.error(), "for example: INTERVAL '5 seconds'");
-  const Result<columnar::Value> constant = columnar::constant(**interval);
-  if (!constant) return text.error_at(delay.at, constant.error());
-  WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
+  WEIR_TRY(const columnar::Value constant, text.locate(delay.at, columnar::constant(**interval)));
+  WEIR_TRY(source.delay_us, bind_duration(text, delay.at, constant, true));
   return {};
 }
 
@@ -183,10 +182,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   if (source.format == nullptr && source.key.empty() && find_option(statement.options, "key_format") != nullptr)
     source.format = std::make_shared<const streams::RecordFormat>(streams::RecordFormat{{}, streams::DataFormat()});
   WEIR_CHECK(check_source_format(text, statement.options, source));
-  auto object = std::make_shared<Object>();
-  object->kind = ObjectKind::kSource;
-  object->name = source.name;
-  object->text = text.at(context.at);
+  auto object = new_object(context, ObjectKind::kSource, source.name);
   object->topic = source.topic;
   object->hidden = source.declared - complete.columns.size();
   object->resolution = std::move(resolution);

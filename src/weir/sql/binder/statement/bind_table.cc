@@ -95,11 +95,8 @@ columnar::SchemaPtr with_table_column_names(const columnar::Schema& fields, cons
 // See stored_rows_of().
 void name_table_columns(const columnar::SchemaPtr& columns, Object& table) {
   if (*columns == *table.plan->schema) return;
-  auto named = std::make_shared<PlanNode>();
-  named->kind = PlanNode::Kind::kMap;
-  named->schema = columns;
+  auto named = new_step(PlanNode::Kind::kMap, columns, {table.plan});
   named->columns = columns_of(*table.plan->schema);
-  named->inputs = {table.plan};
   table.plan = std::move(named);
 }
 
@@ -161,11 +158,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   }
   source.is_table = true;
   source.reads_dates_with_offset = context.catalog.rules().reads_dates_with_offset;
-  auto object = std::make_shared<Object>();
+  auto object = new_object(context, ObjectKind::kTable, source.name);
   object->hidden = constraints->has_row_id ? 1 : 0;
-  object->kind = ObjectKind::kTable;
-  object->name = source.name;
-  object->text = text.at(context.at);
   object->table = std::move(constraints);
   object->topic = source.topic;
   WEIR_CHECK(bind_idle_timeout(text, statement.options, source));

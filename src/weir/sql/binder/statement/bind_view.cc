@@ -24,11 +24,8 @@ Result<Prepared> bind_view_definition(const StatementContext& context, const Cre
            bind_state_options(context.text, statement.options, statement.emit_on_window_close.has_value()));
   QueryPlanner planner(context.text, context.catalog);
   WEIR_TRY(Query query, planner.plan_view(statement));
-  auto object = std::make_shared<Object>();
-  object->kind = kind;
+  auto object = new_object(context, kind, statement.name.text);
   WEIR_TRY(object->on_change, bind_on_change(context.text, statement.options));
-  object->name = statement.name.text;
-  object->text = context.text.at(context.at);
   object->reads = planner.reads();
   object->order = query.order;
   object->ordered_plan = query.ordered_plan;

@@ -66,11 +66,6 @@ std::string default_index_name(const CreateIndexStatement& statement, const Cata
   return name;
 }
 
-bool subscribes_to_system_view(const PlanNode& plan, const Catalog& catalog) {
-  return is_system_view(catalog, plan.name) ||
-         std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return subscribes_to_system_view(*input, catalog); });
-}
-
 // The query is planned like that of a sink.
 Result<PlanPtr> plan_subscription(const StatementContext& context, const SubscribeStatement& statement,
                                   std::vector<std::string>& reads) {
@@ -84,7 +79,7 @@ Result<PlanPtr> plan_subscription(const StatementContext& context, const Subscri
   QueryPlanner planner(context.text, catalog);
   WEIR_TRY(const Query query, planner.plan(statement.query));
   reads = planner.reads();
-  if (subscribes_to_system_view(*query.plan, catalog)) {
+  if (has_step_where(*query.plan, [&](const PlanNode& step) { return is_system_view(catalog, step.name); })) {
     return context.text.error_at(statement.query.at, SqlState::kWrongObjectType, "cannot subscribe to a system view",
                                  "create a materialized view over it");
   }
@@ -104,12 +99,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateInd
     return text.error_at(statement.view.at, SqlState::kProgramLimitExceeded,
                          fmt::format("a view can have at most {} indexes", kIndexesPerViewMax), "drop one of them");
   }
-  auto index = std::make_shared<Object>();
-  index->kind = ObjectKind::kIndex;
-  index->name = name.text;
+  auto index = new_object(context, ObjectKind::kIndex, name.text);
   index->reads = {view->name};
   WEIR_TRY(index->key, bind_index_columns(text, statement.columns, *view->plan->schema));
-  index->text = text.at(context.at);
   // The stored statement must produce the same name at every start.
   if (statement.name.text.empty())
     index->text.insert(name.at.begin - context.at.begin,

@@ -33,11 +33,9 @@ Result<Prepared> bind_any_statement(const StatementContext& context, const State
 
 // Null unless the statement creates an object that has a query.
 const Identifier* stored_query_name(const Statement& statement) {
-  if (const auto* const view = std::get_if<CreateViewStatement>(&statement.what)) return &view->name;
-  if (const auto* const sink = std::get_if<CreateSinkStatement>(&statement.what)) return &sink->name;
-  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&statement.what)) return &dashboard->name;
-  const auto* const alert = std::get_if<CreateAlertStatement>(&statement.what);
-  return alert == nullptr ? nullptr : &alert->name;
+  const bool has_query =
+      statement.is_one_of<CreateViewStatement, CreateSinkStatement, CreateDashboardStatement, CreateAlertStatement>();
+  return has_query ? created_name(statement) : nullptr;
 }
 
 Result<streams::SourceDefinition> source_of_resolved_topic(const ResolvedRelation& topic, int planner_version) {

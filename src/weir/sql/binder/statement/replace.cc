@@ -27,17 +27,11 @@ std::shared_ptr<const Error> denial_of_reader(const Object& reader, const Catalo
 }  // namespace
 
 ObjectPtr object_of(const Prepared& prepared) {
-  if (const auto* source = std::get_if<CreateSource>(&prepared.what)) return source->object;
-  if (const auto* view = std::get_if<CreateView>(&prepared.what)) return view->object;
-  if (const auto* view = std::get_if<CreateMaterializedView>(&prepared.what)) return view->object;
-  if (const auto* alert = std::get_if<CreateAlert>(&prepared.what)) return alert->object;
-  if (const auto* sink = std::get_if<CreateSink>(&prepared.what)) return sink->object;
-  if (const auto* index = std::get_if<CreateIndex>(&prepared.what)) return index->object;
-  if (const auto* dashboard = std::get_if<CreateDashboard>(&prepared.what)) return dashboard->object;
-  if (const auto* endpoint = std::get_if<CreateEndpoint>(&prepared.what)) return endpoint->object;
-  if (const auto* function = std::get_if<CreateFunction>(&prepared.what)) return function->object;
-  if (const auto* schema = std::get_if<CreateSchema>(&prepared.what)) return schema->object;
-  return nullptr;
+  const auto object_in = [](const auto& what) -> ObjectPtr {
+    if constexpr (requires { ObjectPtr(what.object); }) return what.object;
+    return nullptr;
+  };
+  return std::visit(object_in, prepared.what);
 }
 
 Result<void> replace(const StatementContext& context, const ObjectPtr& object, Catalog& catalog, InvalidDependents& invalid) {

@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/plan_properties.h"
 
@@ -37,9 +38,7 @@ struct KeyFacts {
 
 // A step that has only these properties. properties_of() sorts its keys and removes those that contain another.
 streams::PlanPtr step_with_properties(const PlanNode& step, const PlanProperties& properties) {
-  auto node = std::make_shared<PlanNode>();
-  node->kind = PlanNode::Kind::kView;
-  node->schema = step.schema;
+  auto node = new_step(PlanNode::Kind::kView, step.schema, {});
   node->leaf_properties = std::make_shared<const PlanProperties>(properties);
   return node;
 }

@@ -58,6 +58,10 @@ Result<void> check_schema_exists(const StatementContext& context, const Identifi
 // Resolves a column of an alert's query.
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema);
 
+// A new object whose text is that of the statement.
+inline std::shared_ptr<Object> new_object(const StatementContext& context, ObjectKind kind, const std::string& name) {
+  return std::make_shared<Object>(Object{.kind = kind, .name = name, .text = std::string(context.text.at(context.at))});
+}
 // The object that a CREATE statement defines, or null for other statements.
 ObjectPtr object_of(const Prepared& prepared);
 
