@@ -6,6 +6,7 @@
 
 #include <cstdlib>
 
+#include "weir/base/split.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::shell {
@@ -62,12 +63,7 @@ std::string default_history_file() {
 
 std::vector<std::string> read_history(const std::string& path, size_t count_max) {
   const std::string text = command::read_whole_file(path, kHistoryBytesMax).value_or("");
-  std::vector<std::string_view> lines;
-  for (std::string_view rest = text; !rest.empty();) {
-    const size_t end = rest.find('\n');
-    if (end != 0) lines.push_back(rest.substr(0, end));
-    rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
-  }
+  const std::vector<std::string_view> lines = nonempty_parts(text, "\n");
   const size_t first = lines.size() > count_max ? lines.size() - count_max : 0;
   if (lines.size() > 2 * count_max) {
     // Write a new file and rename it, so that a full disk does not destroy the history.

@@ -107,9 +107,7 @@ std::string sql_name(std::string_view name) {
   const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; };
   const bool begins_well = !name.empty() && !(name[0] >= '0' && name[0] <= '9');
   if (begins_well && std::ranges::all_of(name, is_plain)) return std::string(name);
-  std::string quoted = "\"";
-  for (const char c : name) quoted += c == '"' ? "\"\"" : std::string(1, c);
-  return quoted + '"';
+  return postgres::quote_identifier(name);
 }
 
 std::string qualified_name(const Relation& relation) {

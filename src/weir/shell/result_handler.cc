@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/base/utf8.h"
 #include "weir/command/text_width.h"
 #include "weir/shell/statement_scan.h"
@@ -38,12 +39,8 @@ std::string place_of(std::string_view sql, size_t position) {
 }  // namespace
 
 ColumnKind kind_of(const Column& column) {
-  for (const int32_t type : kNumberTypes) {
-    if (column.type == type) return ColumnKind::kNumber;
-  }
-  for (const int32_t type : kJsonTypes) {
-    if (column.type == type) return ColumnKind::kJson;
-  }
+  if (is_among(kNumberTypes, column.type)) return ColumnKind::kNumber;
+  if (is_among(kJsonTypes, column.type)) return ColumnKind::kJson;
   return column.type == kBooleanType ? ColumnKind::kBoolean : ColumnKind::kText;
 }
 

@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/expression/volatile.h"
 #include "weir/sql/planner/columns.h"
 
@@ -58,9 +57,8 @@ JoinConditions classify_join_conditions(const std::vector<ExpressionPtr>& condit
 
 streams::JoinKey key_for_condition(const ExpressionPtr& condition, bool is_left) {
   const ExpressionPtr always = columnar::make_literal({{columnar::TypeKind::kBoolean}, true});
-  const Result<ExpressionPtr> true_or_null = columnar::make_case({{condition, always}}, nullptr);
-  WEIR_ASSERT(true_or_null.has_value());
-  return {.left = is_left ? *true_or_null : always, .right = is_left ? always : *true_or_null};
+  const ExpressionPtr true_or_null = must_succeed(columnar::make_case({{condition, always}}, nullptr));
+  return {.left = is_left ? true_or_null : always, .right = is_left ? always : true_or_null};
 }
 
 PlanPtr joined_on(const PlanPtr& left, const PlanPtr& right, JoinConditions conditions, bool keeps_left, bool keeps_right,

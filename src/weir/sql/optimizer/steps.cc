@@ -132,9 +132,7 @@ bool is_true_literal(const Expression& condition) {
 }
 
 ExpressionPtr checked_call(std::string_view function, std::vector<ExpressionPtr> arguments) {
-  Result<ExpressionPtr> call = columnar::make_call(function, std::move(arguments));
-  WEIR_ASSERT(call.has_value(), call.error().message());
-  return std::move(*call);
+  return must_succeed(columnar::make_call(function, std::move(arguments)));
 }
 
 ExpressionPtr all_of(std::vector<ExpressionPtr> conditions) { return checked_call("and", std::move(conditions)); }

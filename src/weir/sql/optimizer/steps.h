@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/base/assert.h"
 #include "weir/streams/plan.h"
 
 namespace weir::sql {
@@ -30,6 +31,12 @@ inline constexpr size_t kConditionsMax = 5000;
 ExpressionPtr all_of(std::vector<ExpressionPtr> conditions);
 
 bool is_true_literal(const columnar::Expression& condition);
+// The value of an expression or an aggregate that is built from parts which are known to be valid.
+template <typename T>
+T must_succeed(Result<T> result) {
+  WEIR_ASSERT(result.has_value(), result.error().message());
+  return std::move(*result);
+}
 // A call whose arguments are known to be valid.
 ExpressionPtr checked_call(std::string_view function, std::vector<ExpressionPtr> arguments);
 // Null unless `expression` is a literal whose datum is a T.

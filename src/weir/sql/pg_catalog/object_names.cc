@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/print.h"
@@ -91,13 +92,11 @@ Result<int64_t> signature_oid(std::string_view text, const OidMap& oids) {
   }
   WEIR_TRY(const QualifiedName name, parse_qualified_name(text.substr(0, open)));
   std::vector<const SystemType*> arguments;
-  const std::string_view list = text.substr(open + 1, text.size() - open - 2);
-  for (size_t at = 0; at < list.size();) {
-    const size_t end = std::min(list.find(',', at), list.size());
-    const SystemType* const type = type_from(list.substr(at, end - at));
-    if (type == nullptr) return undefined_object(SqlState::kUndefinedObject, "type", list.substr(at, end - at));
+  for (std::string_view rest = text.substr(open + 1, text.size() - open - 2); !rest.empty();) {
+    const std::string_view written = take_part(rest, ',');
+    const SystemType* const type = type_from(written);
+    if (type == nullptr) return undefined_object(SqlState::kUndefinedObject, "type", written);
     arguments.push_back(type);
-    at = end + 1;
   }
   const std::span<const SystemFunction> functions = functions_named(name, oids);
   const auto found = std::ranges::find(functions, arguments, &SystemFunction::arguments);

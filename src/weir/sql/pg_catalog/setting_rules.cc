@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/base/split.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/columnar/time/calendar.h"
@@ -48,13 +49,9 @@ constexpr DurationUnit kDurationUnits[] = {{"d", 86'400'000}, {"h", 3'600'000}, 
                                            {"s", 1000},       {"ms", 1},        {"us", 0.001}};
 
 std::vector<std::string_view> list_items(std::string_view list, std::string_view separators) {
-  std::vector<std::string_view> items;
-  for (size_t at = 0; at < list.size();) {
-    const size_t end = std::min(list.find_first_of(separators, at), list.size());
-    const std::string_view item = trim(list.substr(at, end - at), " \"");
-    if (!item.empty()) items.push_back(item);
-    at = end + 1;
-  }
+  std::vector<std::string_view> items = nonempty_parts(list, separators);
+  for (std::string_view& item : items) item = trim(item, " \"");
+  std::erase(items, "");
   return items;
 }
 

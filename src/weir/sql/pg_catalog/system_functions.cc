@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/crc32c.h"
+#include "weir/base/split.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/keywords.h"
 #include "weir/sql/binder/expression/binder.h"
@@ -292,11 +293,8 @@ SystemFunction function_from(std::string_view name, std::string_view word) {
   SystemFunction function{
       .oid = 0, .name = name, .arguments = {}, .result = type_in_list(word.substr(colon + 1, open - colon - 1))};
   std::from_chars(word.data(), word.data() + colon, function.oid);
-  for (size_t at = open + 1; at < close;) {
-    const size_t end = std::min(word.find(',', at), close);
-    function.arguments.push_back(type_in_list(word.substr(at, end - at)));
-    at = end + 1;
-  }
+  for (const std::string_view type : nonempty_parts(word.substr(open + 1, close - open - 1), ","))
+    function.arguments.push_back(type_in_list(type));
   for (const char trait : word.substr(close + 1)) {
     if (trait == 'a' || trait == 'w') function.kind = trait;
     if (trait == 's' || trait == 'v') function.volatility = trait;
@@ -310,10 +308,7 @@ SystemFunction function_from(std::string_view name, std::string_view word) {
 std::vector<SystemFunction> functions_from(std::string_view list) {
   std::vector<SystemFunction> functions;
   std::string_view name;
-  for (size_t at = 0; (at = list.find_first_not_of(" \n", at)) != std::string_view::npos;) {
-    const size_t end = std::min(list.find_first_of(" \n", at), list.size());
-    const std::string_view word = list.substr(at, end - at);
-    at = end;
+  for (const std::string_view word : nonempty_parts(list, " \n")) {
     if (word.contains('('))
       functions.push_back(function_from(name, word));
     else

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/split.h"
 #include "weir/sql/pg_catalog/system_columns.h"
 #include "weir/sql/system_views.h"
 
@@ -41,10 +42,7 @@ SystemColumn column_from(std::string_view word, const ColumnList& list) {
 }
 
 void add_relations(const ColumnList& list, std::vector<SystemRelation>& relations) {
-  for (size_t at = 0; (at = list.text.find_first_not_of(" \n", at)) != std::string_view::npos;) {
-    const size_t end = std::min(list.text.find_first_of(" \n", at), list.text.size());
-    const std::string_view word = list.text.substr(at, end - at);
-    at = end;
+  for (const std::string_view word : nonempty_parts(list.text, " \n")) {
     const size_t equals = word.find('=');
     if (equals == std::string_view::npos) {
       relations.back().columns.push_back(column_from(word, list));

@@ -74,8 +74,7 @@ std::span<const SystemSetting> system_settings() {
 }
 
 const SystemSetting* system_setting(std::string_view name) {
-  const std::string wanted = ascii_lower(name);
-  const auto matches = [&](const SystemSetting& setting) { return ascii_lower(setting.name) == wanted; };
+  const auto matches = [&](const SystemSetting& setting) { return equals_ignore_case(setting.name, name); };
   const auto found = std::ranges::find_if(system_settings(), matches);
   return found == system_settings().end() ? nullptr : &*found;
 }

@@ -28,10 +28,6 @@ std::vector<std::string_view> deciding_bounds(std::string_view comparison, bool 
 
 }  // namespace
 
-ExpressionPtr ClausePlanner::placeholder(const columnar::Type& type, std::string text, Slot slot) const {
-  return columnar::make_deferred(type, std::move(text), std::move(slot));
-}
-
 std::unexpected<Error> outer_reference_in_join_error(const SourceText& text, Span at) {
   return text.error_at(at, SqlState::kFeatureNotSupported,
                        "references to the outer query are not supported in the ON clause of a subquery",
@@ -133,13 +129,12 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
   for (size_t i = 0; subquery.kind == Expr::Kind::kInQuery && i < subquery.query.visible; ++i)
     WEIR_CHECK(bind_in(expr, binder, subquery));
   ExpressionPtr value =
-      placeholder(subquery.type, fmt::format("query {}", planner_.generate_column_name("value")), subquery.slot);
+      columnar::make_deferred(subquery.type, fmt::format("query {}", planner_.generate_column_name("value")), subquery.slot);
   if (is_quantified) subquery.bounds = deciding_bounds(expr.words[0].text, expr.is_negated);
   subqueries_.push_back(std::move(subquery));
   if (is_quantified) {
     WEIR_TRY(ExpressionPtr left, binder.bind_operand(*expr.operands[0]));
-    Result<ExpressionPtr> result = columnar::make_quantified(expr.words[0].text, std::move(left), value, expr.is_negated);
-    return result ? result : text.error_at(expr.words[0].at, result.error());
+    return text.locate(expr.words[0].at, columnar::make_quantified(expr.words[0].text, std::move(left), value, expr.is_negated));
   }
   if (!expr.is_negated) return value;
   return columnar::make_call("not", {std::move(value)});
@@ -183,7 +178,7 @@ Result<ExpressionPtr> ClausePlanner::bind_set_function(const Expr& expr, Express
   const columnar::Type element = element_of(array->type());
   std::string text = fmt::format("each {}", array->text());
   SetReturningCall rows{std::move(array), std::make_shared<ExpressionPtr>()};
-  ExpressionPtr value = placeholder(element, std::move(text), rows.slot);
+  ExpressionPtr value = columnar::make_deferred(element, std::move(text), rows.slot);
   set_returning_calls_.push_back(std::move(rows));
   return value;
 }

@@ -97,7 +97,6 @@ class ClausePlanner final : public BindContext {
   };
 
   static bool has_same_window(const Window& a, const Window& b);
-  ExpressionPtr placeholder(const columnar::Type& type, std::string text, Slot slot) const;
   Result<ExpressionPtr> bind_grouping_call(const std::vector<ExpressionPtr>& arguments) const;
   Result<void> bind_in(const Expr& expr, Binder& binder, Subquery& subquery) const;
   // Joins the subquery's result to `plan`. A correlated subquery takes its outer values from `outer_rows`, which must contain

@@ -5,7 +5,6 @@
 // is removed where possible (optimizer/decorrelate.h).
 #include <algorithm>
 
-#include "weir/base/assert.h"
 #include "weir/sql/optimizer/decorrelate.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
@@ -18,23 +17,15 @@ using columnar::Aggregate;
 using columnar::TypeKind;
 using streams::JoinKey;
 
-ExpressionPtr must_succeed(Result<ExpressionPtr> result) {
-  WEIR_ASSERT(result.has_value(), result.error().message());
-  return std::move(*result);
-}
 ExpressionPtr boolean_literal(bool is) { return columnar::make_literal({{TypeKind::kBoolean}, is}); }
 
 Aggregate count_of(ExpressionPtr value) {
-  Result<Aggregate> count = columnar::make_aggregate("count", std::move(value), false, nullptr);
-  WEIR_ASSERT(count.has_value(), count.error().message());
-  return std::move(*count);
+  return must_succeed(columnar::make_aggregate("count", std::move(value), false, nullptr));
 }
 
 // NULL if there is no row. Unlike a count, it rarely changes.
 Aggregate any_of(ExpressionPtr condition) {
-  Result<Aggregate> any = columnar::make_aggregate("bool_or", std::move(condition), false, nullptr);
-  WEIR_ASSERT(any.has_value(), any.error().message());
-  return std::move(*any);
+  return must_succeed(columnar::make_aggregate("bool_or", std::move(condition), false, nullptr));
 }
 
 Aggregate array_of_values(const Query& query) {
@@ -44,9 +35,7 @@ Aggregate array_of_values(const Query& query) {
   ExpressionPtr value = column_of(schema, 0);
   // An array cannot hold arrays, but it can hold their text.
   if (value->type().kind == TypeKind::kArray) value = must_succeed(columnar::make_cast(std::move(value), {TypeKind::kText}));
-  Result<Aggregate> all = columnar::make_collection(std::move(value), std::move(order), false, nullptr);
-  WEIR_ASSERT(all.has_value(), all.error().message());
-  return std::move(*all);
+  return must_succeed(columnar::make_collection(std::move(value), std::move(order), false, nullptr));
 }
 
 // The outer columns, which are the last columns of the query.
@@ -140,12 +129,12 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
     *subquery.slot = checked_call("is not null", {found});
   } else if (is_exists) {
     const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});
-    *subquery.slot = must_succeed(columnar::make_call(">", {must_succeed(columnar::make_call("coalesce", {found, none})), none}));
+    *subquery.slot = checked_call(">", {checked_call("coalesce", {found, none}), none});
   } else if (subquery.kind == Expr::Kind::kArrayQuery) {
     const ExpressionPtr empty = columnar::make_literal({subquery.type, std::string()});
-    *subquery.slot = must_succeed(columnar::make_call("coalesce", {found, empty}));
+    *subquery.slot = checked_call("coalesce", {found, empty});
   } else {
-    *subquery.slot = must_succeed(columnar::make_call("only", {found}));
+    *subquery.slot = checked_call("only", {found});
     if (subquery.type.kind == TypeKind::kArray) *subquery.slot = must_succeed(columnar::make_cast(*subquery.slot, subquery.type));
   }
   return plan;
@@ -246,8 +235,7 @@ PlanPtr ClausePlanner::attach_in_subquery(PlanPtr plan, Subquery& subquery, cons
     *subquery.slot = boolean_literal(true);
     return plan;
   }
-  const ExpressionPtr is_found =
-      must_succeed(columnar::make_call("is not null", {column_of(*plan->schema, before + outer_columns)}));
+  const ExpressionPtr is_found = checked_call("is not null", {column_of(*plan->schema, before + outer_columns)});
   if (planner_.rules().marks_subquery_rows && planner_.is_stored_query()) {
     // Each row joins only the fact that makes its result NULL, so a change of the other fact does not touch it.
     more_names.push_back(planner_.generate_column_name("null"));
@@ -269,17 +257,13 @@ PlanPtr ClausePlanner::attach_in_subquery(PlanPtr plan, Subquery& subquery, cons
   const size_t between = plan->schema->fields.size();
   plan = joined(plan, counts, keys, true, false);
   const ExpressionPtr none = columnar::make_literal({{TypeKind::kBigint}, int64_t{0}});
-  const ExpressionPtr rows =
-      must_succeed(columnar::make_call("coalesce", {column_of(*plan->schema, between + outer_columns), none}));
-  const ExpressionPtr known =
-      must_succeed(columnar::make_call("coalesce", {column_of(*plan->schema, between + outer_columns + 1), none}));
-  const ExpressionPtr is_open = must_succeed(columnar::make_call(
-      "or", {must_succeed(columnar::make_call("is null", {value})), must_succeed(columnar::make_call("<", {known, rows}))}));
-  *subquery.slot =
-      must_succeed(columnar::make_case({{is_found, boolean_literal(true)},
-                                        {must_succeed(columnar::make_call("=", {rows, none})), boolean_literal(false)},
-                                        {is_open, columnar::make_literal({{TypeKind::kBoolean}, {}})}},
-                                       boolean_literal(false)));
+  const ExpressionPtr rows = checked_call("coalesce", {column_of(*plan->schema, between + outer_columns), none});
+  const ExpressionPtr known = checked_call("coalesce", {column_of(*plan->schema, between + outer_columns + 1), none});
+  const ExpressionPtr is_open = checked_call("or", {checked_call("is null", {value}), checked_call("<", {known, rows})});
+  *subquery.slot = must_succeed(columnar::make_case({{is_found, boolean_literal(true)},
+                                                     {checked_call("=", {rows, none}), boolean_literal(false)},
+                                                     {is_open, columnar::make_literal({{TypeKind::kBoolean}, {}})}},
+                                                    boolean_literal(false)));
   return plan;
 }
 

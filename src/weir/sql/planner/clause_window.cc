@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/expression/finite_offset.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/sql/function_tables.h"
@@ -56,9 +55,7 @@ void fold_filter_into_argument(columnar::Aggregate& aggregate) {
     aggregate.kind = columnar::AggregateKind::kCount;
     value = columnar::make_literal({{TypeKind::kBoolean}, true});
   }
-  Result<ExpressionPtr> filtered = columnar::make_case({{std::move(aggregate.filter), std::move(value)}}, nullptr);
-  WEIR_ASSERT(filtered.has_value(), "a filter is boolean");
-  aggregate.argument = std::move(*filtered);
+  aggregate.argument = must_succeed(columnar::make_case({{std::move(aggregate.filter), std::move(value)}}, nullptr));
   aggregate.filter = nullptr;
 }
 
@@ -72,13 +69,11 @@ Result<int64_t> constant_row_count(Binder& binder, std::string_view function, co
     return text.error_at(expr.at, SqlState::kFeatureNotSupported, fmt::format("this argument of {} must be a constant", function),
                          "use CASE to choose between calls with constants");
   }
-  const Result<ExpressionPtr> whole = columnar::make_cast(*bound, {TypeKind::kBigint}, true);
-  const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
-  if (!value) return text.error_at(expr.at, value.error());
-  if (value->is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "row count must not be null");
+  WEIR_TRY(const columnar::Value value, constant_at(text, expr.at, columnar::make_cast(*bound, {TypeKind::kBigint}, true)));
+  if (value.is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "row count must not be null");
   // No partition is as large as this, and positions that far away are computed without overflow.
   constexpr int64_t kRowsMax = INT64_MAX / 2;
-  return std::clamp(std::get<int64_t>(value->datum), -kRowsMax, kRowsMax);
+  return std::clamp(std::get<int64_t>(value.datum), -kRowsMax, kRowsMax);
 }
 
 // The type of a RANGE offset for an ORDER BY key of type `key`; kUnknown if it cannot have one.
@@ -108,11 +103,7 @@ Result<ExpressionPtr> bind_range_offset(Binder& binder, const Expr& expr, const 
                          fmt::format("{} and offset type {}", unsupported, name_of(written->type())),
                          fmt::format("cast the offset to {}", name_of(type)));
   }
-  const auto evaluate = [&](const Result<ExpressionPtr>& value) -> Result<columnar::Value> {
-    Result<columnar::Value> result = value ? columnar::constant(**value) : fail(value.error());
-    if (!result) return text.error_at(expr.at, result.error());
-    return result;
-  };
+  const auto evaluate = [&](const Result<ExpressionPtr>& value) { return constant_at(text, expr.at, value); };
   WEIR_TRY(const columnar::Value size, evaluate(cast));
   if (size.is_null() && written->parameter() != nullptr) return ExpressionPtr();  // the statement is only being described
   if (size.is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "frame offset must not be null");
@@ -257,7 +248,7 @@ ExpressionPtr ClausePlanner::add_window(Window window) {
   window.slot = std::make_shared<ExpressionPtr>();
   const columnar::Type type = window.function.type;
   std::string name = fmt::format("{} over {}", window.function.name, planner_.generate_column_name("window"));
-  ExpressionPtr value = placeholder(type, std::move(name), window.slot);
+  ExpressionPtr value = columnar::make_deferred(type, std::move(name), window.slot);
   windows_.push_back(std::move(window));
   return value;
 }
@@ -312,8 +303,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
 PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
                             std::vector<Window*> windows) {
   std::vector<ExpressionPtr> columns = columns_of(*plan->schema);
-  std::vector<std::string> names;
-  for (const columnar::Field& field : plan->schema->fields) names.push_back(field.name);
+  std::vector<std::string> names = names_of_fields(*plan->schema);
   std::vector<streams::RankFunction> functions;
   for (Window* const window : windows) {
     streams::RankFunction& function = functions.emplace_back(window->function);

@@ -87,9 +87,7 @@ PlanPtr grouped_by_set(const PlanPtr& input, const Grouping& grouping, const Gro
   own_names.insert(own_names.end(), names.begin() + static_cast<ptrdiff_t>(2 * key_count), names.end());
   std::vector<columnar::Aggregate> aggregates = grouping.aggregates;
   if (keys.empty() && aggregates.empty()) {  // a step needs a column
-    Result<columnar::Aggregate> count = columnar::make_aggregate("count", nullptr, false, nullptr);
-    WEIR_ASSERT(count.has_value());
-    aggregates.push_back(std::move(*count));
+    aggregates.push_back(must_succeed(columnar::make_aggregate("count", nullptr, false, nullptr)));
     own_names.emplace_back("count");
   }
   PlanPtr group = grouped(input, std::move(keys), std::move(aggregates), std::move(own_names));
@@ -151,9 +149,7 @@ PlanPtr with_empty_groups(const PlanPtr& group, const PlanPtr& domain) {
   const columnar::SchemaPtr schema = group->schema;
   const PlanPtr all = joined(domain, group, std::move(keys), true, false);
   std::vector<ExpressionPtr> columns;
-  std::vector<std::string> names;
   for (size_t i = 0; i < schema->fields.size(); ++i) {
-    names.push_back(schema->fields[i].name);
     if (i < group->columns.size()) {
       columns.push_back(column_of(*all->schema, i));
       continue;
@@ -165,7 +161,7 @@ PlanPtr with_empty_groups(const PlanPtr& group, const PlanPtr& domain) {
     }
     columns.push_back(std::move(value));
   }
-  return mapped(all, std::move(columns), std::move(names));
+  return mapped(all, std::move(columns), names_of_fields(*schema));
 }
 
 bool are_distinguished_by(const std::vector<GroupingSet>& sets, const GroupingSet& keys) {

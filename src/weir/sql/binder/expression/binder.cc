@@ -99,10 +99,12 @@ Result<ExpressionPtr> Binder::column_value(const Expr& expr) {
   return columnar::make_cast(std::move(result), {columnar::TypeKind::kText});
 }
 
+Result<columnar::Value> constant_at(const SourceText& text, Span at, const Result<ExpressionPtr>& expression) {
+  return text.locate(at, expression ? columnar::constant(**expression) : fail(expression.error()));
+}
+
 Result<columnar::Value> bind_constant(const SourceText& text, const Identifier& written, const columnar::Type& type) {
-  WEIR_TRY(const ExpressionPtr cast,
-           text.locate(written.at, columnar::make_cast(columnar::make_literal({{}, written.text}), type)));
-  return text.locate(written.at, columnar::constant(*cast));
+  return constant_at(text, written.at, columnar::make_cast(columnar::make_literal({{}, written.text}), type));
 }
 
 void collect_conjuncts(const Expr& expr, std::vector<const Expr*>& conjuncts) {

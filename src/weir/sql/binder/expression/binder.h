@@ -184,6 +184,8 @@ class Binder {
   std::vector<size_t> aggregated_columns_;  // that the current aggregate reads, also through its subqueries
 };
 
+// Evaluates an expression that reads no column. Its error, or that of the evaluation, is positioned at `at`.
+Result<columnar::Value> constant_at(const SourceText& text, Span at, const Result<ExpressionPtr>& expression);
 // The value of the quoted literal `written` as `type`.
 Result<columnar::Value> bind_constant(const SourceText& text, const Identifier& written, const columnar::Type& type);
 // Resolves a type name.
