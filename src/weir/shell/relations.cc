@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/postgres/quote.h"
 
 namespace weir::shell {
 namespace {

@@ -1,7 +1,5 @@
 #include "weir/sql/session_time_zone.h"
 
-#include <variant>
-
 #include <fmt/core.h>
 
 #include "weir/sql/catalog.h"

@@ -1,11 +1,11 @@
 // Finds the WITH options of a statement, and builds the errors that most statements have in common.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <string_view>
 #include <vector>
+
+#include <fmt/format.h>
 
 #include "weir/sql/parser/syntax.h"
 

@@ -60,9 +60,7 @@ Result<Execute> bind_execute(const Yaml& node) {
     const Result<std::optional<sql::Statement>> parsed = sql::parse_statement(tokens);
     if (!parsed) return node.error(parsed.error().message());
     if (!*parsed) return Execute{statements};
-    const auto& what = (*parsed)->what;
-    if (!std::holds_alternative<sql::InsertStatement>(what) && !std::holds_alternative<sql::UpdateStatement>(what) &&
-        !std::holds_alternative<sql::SilenceStatement>(what))
+    if (!(*parsed)->is_one_of<sql::InsertStatement, sql::UpdateStatement, sql::SilenceStatement>())
       return node.error("\"execute\" accepts only INSERT, UPDATE, DELETE and ALTER ALERT ... SILENCE or UNSILENCE");
   }
 }

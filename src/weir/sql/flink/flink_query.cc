@@ -8,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/streams/row_pattern.h"
 
 namespace weir::sql::flink {
 namespace {

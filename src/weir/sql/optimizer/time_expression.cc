@@ -3,7 +3,6 @@
 #include <cstdlib>
 #include <string>
 #include <string_view>
-#include <variant>
 
 #include "weir/base/text.h"
 #include "weir/columnar/time/time_text.h"

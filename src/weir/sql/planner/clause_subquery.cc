@@ -30,21 +30,10 @@ Aggregate any_of(ExpressionPtr condition) {
 
 Aggregate array_of_values(const Query& query) {
   const columnar::Schema& schema = *query.plan->schema;
-  std::vector<columnar::SortKey> order;
-  for (const ResultOrder& by : query.order) order.push_back({column_of(schema, by.column), by.order});
   ExpressionPtr value = column_of(schema, 0);
   // An array cannot hold arrays, but it can hold their text.
   if (value->type().kind == TypeKind::kArray) value = must_succeed(columnar::make_cast(std::move(value), {TypeKind::kText}));
-  return must_succeed(columnar::make_collection(std::move(value), std::move(order), false, nullptr));
-}
-
-// The outer columns, which are the last columns of the query.
-std::vector<ExpressionPtr> outer_columns_of(const Query& query) {
-  const columnar::Schema& schema = *query.plan->schema;
-  std::vector<ExpressionPtr> columns;
-  for (size_t i = schema.fields.size() - query.outer_columns; i < schema.fields.size(); ++i)
-    columns.push_back(column_of(schema, i));
-  return columns;
+  return must_succeed(columnar::make_collection(std::move(value), sort_keys_of(schema, query.order), false, nullptr));
 }
 
 // The keys of a join with `groups`, whose first columns are the outer values.

@@ -1,6 +1,5 @@
 // Plans GROUP BY and aggregates.
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 #include <map>
@@ -60,15 +59,8 @@ Result<size_t> QueryPlanner::add_key(const Expr& expr, const Scope& scope, Items
                                      bool has_sets) const {
   Item* item = nullptr;
   if (expr.kind == Expr::Kind::kNumber) {
-    const std::string& written = expr.words[0].text;
-    size_t ordinal = 0;
-    std::from_chars(written.data(), written.data() + written.size(), ordinal);
-    if (ordinal < 1 || ordinal > items.visible) {
-      return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
-                            fmt::format("GROUP BY position {} is not in select list", written),
-                            fmt::format("number of columns: {}", items.visible));
-    }
-    item = &items.all[ordinal - 1];
+    WEIR_TRY(const size_t position, select_list_position(text_, expr, "GROUP BY", items.visible));
+    item = &items.all[position];
   } else if (expr.kind == Expr::Kind::kName && expr.words.size() == 1) {
     WEIR_TRY(const std::optional<size_t> column, scope.find(text_, expr));
     const auto found = std::ranges::find(items.all, expr.words[0].text, &Item::name);
@@ -186,10 +178,8 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
       WEIR_TRY(columns.emplace_back(), binder.grouped_column(item.column, item.at, item.merged_kind));
       continue;
     }
-    Expr star;  // a column expanded from *
-    star.kind = Expr::Kind::kName;
-    star.at = item.at;
-    star.words.push_back({item.name, item.at});
+    // A column expanded from *.
+    const Expr star{.kind = Expr::Kind::kName, .at = item.at, .words = {Identifier{item.name, item.at}}};
     WEIR_TRY(ExpressionPtr column,
              bind_item(binder, item.expr != nullptr ? *item.expr : star, columns.size(), target_types, result));
     columns.push_back(std::move(column));
@@ -241,13 +231,9 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
   std::vector<size_t> key;
   for (size_t i = outer_columns; i < written_key_count; ++i) key.push_back(i);
   const bool is_row_per_group = !select_clause.has_set_returning_calls() || !rules().set_functions_remove_key;
-  result.is_keyed = is_row_per_group;
-  for (const size_t column : key) {
-    const auto visible = std::span(columns).first(items.visible);
-    const auto found = std::ranges::find_if(visible, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
-    result.is_keyed = result.is_keyed && found != visible.end();
-    if (result.is_keyed) result.key.push_back(static_cast<size_t>(found - visible.begin()));
-  }
+  const std::optional<std::vector<size_t>> selected_key = visible_key(key, std::span(columns).first(items.visible));
+  result.is_keyed = is_row_per_group && selected_key;
+  if (result.is_keyed) result.key = *selected_key;
   if (has_sets) {  // an omitted key is NULL like a NULL value, so only GROUPING() can tell the rows of two sets apart
     GroupingSet flagged;
     for (size_t i = 0; i < items.visible; ++i) {

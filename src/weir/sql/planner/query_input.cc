@@ -304,9 +304,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   } else if (has_arrays) {
     for (const ExprPtr& operand : expr.operands) {
       WEIR_TRY(ExpressionPtr value, binder.value(*operand));
-      Result<ExpressionPtr> elements = columnar::make_call(function, {std::move(value)});
-      if (!elements) return text_.error_at(operand->at, elements.error());
-      arrays.push_back(std::move(*elements));
+      WEIR_TRY(arrays.emplace_back(), text_.locate(operand->at, columnar::make_call(function, {std::move(value)})));
     }
     array = std::move(arrays.back());
     arrays.pop_back();
@@ -338,15 +336,13 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
         unnested(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal || has_position, keeps_empty);
     if (function == kRegexpMatches) {
       std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
-      std::vector<std::string> all;
-      for (const columnar::Field& field : input.query.plan->schema->fields) all.push_back(field.name);
+      std::vector<std::string> all = names_of_fields(*input.query.plan->schema);
       WEIR_TRY(columns[first], columnar::make_cast(columns[first], columnar::array_of(columnar::TypeKind::kText)));
       input.query.plan = mapped(std::move(input.query.plan), std::move(columns), std::move(all));
     }
   } else {
     std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
-    std::vector<std::string> all;
-    for (const columnar::Field& field : input.query.plan->schema->fields) all.push_back(field.name);
+    std::vector<std::string> all = names_of_fields(*input.query.plan->schema);
     columns.push_back(std::move(array));
     if (from.has_ordinal) columns.push_back(columnar::make_literal({{columnar::TypeKind::kBigint}, int64_t{1}}));
     all.insert(all.end(), names.begin(), names.end());

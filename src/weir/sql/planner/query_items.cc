@@ -1,6 +1,5 @@
 // Builds the select list, including the hidden items that only ORDER BY and DISTINCT ON use.
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <variant>
 
@@ -110,15 +109,7 @@ Result<void> QueryPlanner::add_order(const Select& query, const Scope& scope, It
     if (item.expr != nullptr) distinct_items.emplace(identity(*item.expr), i);
   }
   const auto place_of = [&](const Expr& expr, std::string_view clause) -> Result<size_t> {
-    if (expr.kind == Expr::Kind::kNumber) {
-      const std::string& written = expr.words[0].text;
-      size_t ordinal = 0;
-      std::from_chars(written.data(), written.data() + written.size(), ordinal);
-      if (ordinal >= 1 && ordinal <= items.visible) return ordinal - 1;
-      return text_.error_at(expr.at, SqlState::kInvalidColumnReference,
-                            fmt::format("{} position {} is not in select list", clause, written),
-                            fmt::format("number of columns: {}", items.visible));
-    }
+    if (expr.kind == Expr::Kind::kNumber) return select_list_position(text_, expr, clause, items.visible);
     const bool is_name = expr.kind == Expr::Kind::kName && expr.words.size() == 1;
     const auto visible = std::ranges::find(items.all, is_name ? expr.words[0].text : std::string(), &Item::name);
     if (is_name && visible != items.all.end()) return static_cast<size_t>(visible - items.all.begin());

@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/optimizer/common_conjuncts.h"
 #include "weir/sql/optimizer/join_conditions.h"
@@ -45,26 +44,20 @@ PlanPtr left_join_with_residual(const PlanPtr& left, const PlanPtr& right, JoinC
   columns.resize(before);
   std::vector<std::string> names;
   for (size_t i = 0; i < before; ++i) names.push_back(fmt::format("{} {}", mark, i));
-  Result<columnar::Aggregate> count = columnar::make_aggregate("count", nullptr, false, nullptr);
-  WEIR_ASSERT(count.has_value());
+  columnar::Aggregate count = must_succeed(columnar::make_aggregate("count", nullptr, false, nullptr));
   names.push_back(mark);
-  const PlanPtr taken = grouped(pairs, std::move(columns), {std::move(*count)}, std::move(names));
+  const PlanPtr taken = grouped(pairs, std::move(columns), {std::move(count)}, std::move(names));
   std::vector<JoinKey> same;
   for (size_t i = 0; i < before; ++i) {
     same.push_back({.left = column_of(*left->schema, i), .right = column_of(*taken->schema, i), .nulls_equal = true});
   }
   const PlanPtr all = joined(left, taken, std::move(same), true, false);
-  Result<ExpressionPtr> is_unmatched = columnar::make_call("is null", {column_of(*all->schema, before * 2)});
-  WEIR_ASSERT(is_unmatched.has_value());
-  const PlanPtr alone = filtered(all, {std::move(*is_unmatched)});
+  const PlanPtr alone = filtered(all, {checked_call("is null", {column_of(*all->schema, before * 2)})});
   std::vector<ExpressionPtr> filled = columns_of(*alone->schema);
   filled.resize(before);
-  std::vector<std::string> visible;
-  for (size_t i = 0; i < pairs->schema->fields.size(); ++i) {
-    if (i >= before) filled.push_back(columnar::make_literal({pairs->schema->fields[i].type, {}}));
-    visible.push_back(pairs->schema->fields[i].name);
-  }
-  return union_all({pairs, mapped(alone, std::move(filled), std::move(visible))});
+  for (size_t i = before; i < pairs->schema->fields.size(); ++i)
+    filled.push_back(columnar::make_literal({pairs->schema->fields[i].type, {}}));
+  return union_all({pairs, mapped(alone, std::move(filled), names_of_fields(*pairs->schema))});
 }
 
 // Whether the column belongs to a table's PRIMARY KEY, and so is never NULL.
@@ -403,25 +396,18 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
   if (names.empty()) return {};
   std::vector<ScopeColumn> merged;
   for (const Identifier& name : names) {
-    Expr expr;
-    expr.kind = Expr::Kind::kName;
-    expr.at = name.at;
-    expr.words.push_back(name);
+    const Expr expr{.kind = Expr::Kind::kName, .at = name.at, .words = {name}};
     WEIR_TRY(const size_t a, Binder(text_, left.scope, "USING").column(expr));
     WEIR_TRY(const size_t b, Binder(text_, right.scope, "USING").column(expr));
     const size_t other = left.query.plan->schema->fields.size() + b;
-    Result<ExpressionPtr> equal =
-        columnar::make_call("=", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
-    if (!equal) return text_.error_at(name.at, equal.error());
-    both.conditions.push_back(std::move(*equal));
+    const std::vector<ExpressionPtr> sides = {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)};
+    WEIR_TRY(both.conditions.emplace_back(), text_.locate(name.at, columnar::make_call("=", sides)));
     size_t place = join.kind == JoinKind::kRight ? other : a;
     columnar::TypeKind kind = both.scope.schema->fields[place].type.kind;
     if (join.kind == JoinKind::kFull) {  // see add_coalesced_columns()
-      const Result<ExpressionPtr> either =
-          columnar::make_call("coalesce", {column_of(*both.scope.schema, a), column_of(*both.scope.schema, other)});
-      if (!either) return text_.error_at(name.at, either.error());
+      WEIR_TRY(const ExpressionPtr either, text_.locate(name.at, columnar::make_call("coalesce", sides)));
       place = both.scope.schema->fields.size() + both.merged.size();
-      kind = (*either)->type().kind;
+      kind = either->type().kind;
     }
     const columnar::TypeKind other_kind = both.scope.schema->fields[other].type.kind;
     std::optional<columnar::TypeKind> wider;

@@ -1,6 +1,7 @@
 #include "weir/sql/planner/query_planner.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/format.h>
 
@@ -16,17 +17,6 @@
 namespace weir::sql {
 
 namespace {
-
-// The positions of the `key` columns in the select list, or nullopt unless all of them are selected.
-std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, std::span<const ExpressionPtr> columns) {
-  std::vector<size_t> visible;
-  for (const size_t column : key) {
-    const auto found = std::ranges::find_if(columns, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
-    if (found == columns.end()) return std::nullopt;
-    visible.push_back(static_cast<size_t>(found - columns.begin()));
-  }
-  return visible;
-}
 
 // Replaces the hidden columns of `order` with visible ones that have the same value. `map` computes the select list.
 std::vector<ResultOrder> order_by_visible_columns(std::vector<ResultOrder> order, const PlanNode& map, size_t visible) {
@@ -49,6 +39,40 @@ std::vector<size_t> first_columns(size_t count) {
   std::vector<size_t> columns(count);
   for (size_t i = 0; i < count; ++i) columns[i] = i;
   return columns;
+}
+
+std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, std::span<const ExpressionPtr> columns) {
+  std::vector<size_t> visible;
+  for (const size_t column : key) {
+    const auto found = std::ranges::find_if(columns, [&](const ExpressionPtr& one) { return as_column(*one) == column; });
+    if (found == columns.end()) return std::nullopt;
+    visible.push_back(static_cast<size_t>(found - columns.begin()));
+  }
+  return visible;
+}
+
+std::vector<ExpressionPtr> outer_columns_of(const Query& query) {
+  const columnar::Schema& schema = *query.plan->schema;
+  std::vector<ExpressionPtr> columns;
+  for (size_t i = schema.fields.size() - query.outer_columns; i < schema.fields.size(); ++i)
+    columns.push_back(column_of(schema, i));
+  return columns;
+}
+
+std::vector<columnar::SortKey> sort_keys_of(const columnar::Schema& schema, const std::vector<ResultOrder>& order) {
+  std::vector<columnar::SortKey> keys;
+  for (const ResultOrder& by : order) keys.push_back({column_of(schema, by.column), by.order});
+  return keys;
+}
+
+Result<size_t> select_list_position(const SourceText& text, const Expr& number, std::string_view clause, size_t visible) {
+  const std::string& written = number.words[0].text;
+  size_t ordinal = 0;
+  std::from_chars(written.data(), written.data() + written.size(), ordinal);
+  if (ordinal >= 1 && ordinal <= visible) return ordinal - 1;
+  return text.error_at(number.at, SqlState::kInvalidColumnReference,
+                       fmt::format("{} position {} is not in select list", clause, written),
+                       fmt::format("number of columns: {}", visible));
 }
 
 std::string unique_name(const std::string& name, std::set<std::string>& taken) {
@@ -82,14 +106,11 @@ Result<PlanPtr> QueryPlanner::optimize(Span at, PlanPtr plan) const {
 }
 
 Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement& statement) {
-  ad_hoc_ = {};
-  WEIR_TRY(ad_hoc_.query, plan_select(statement.query, QueryRole::kAdHoc));
-  WEIR_TRY(ad_hoc_.query.plan, with_oids_as_names(catalog_, ad_hoc_.query.plan, ad_hoc_.query.visible));
-  WEIR_TRY(ad_hoc_.query.plan, optimize(statement.query.at, ad_hoc_.query.plan));
+  WEIR_TRY(Query query, plan_select(statement.query, QueryRole::kAdHoc));
+  WEIR_TRY(query.plan, with_oids_as_names(catalog_, query.plan, query.visible));
+  WEIR_TRY(query.plan, optimize(statement.query.at, query.plan));
   WEIR_TRY(const Limits wanted, limits(statement.query));
-  ad_hoc_.limit = wanted.limit;
-  ad_hoc_.offset = wanted.offset;
-  return std::move(ad_hoc_);
+  return AdHocQuery{std::move(query), wanted.limit, wanted.offset};
 }
 
 Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer, bool is_order_used) {
@@ -124,6 +145,26 @@ Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing
   return planned;
 }
 
+// The queries of its WITH clause begin at `first` in `with_`.
+Result<void> QueryPlanner::add_named_query(const NamedQuery& named, size_t first) {
+  const std::string& name = named.name.text;
+  const auto is_same = [&](const auto& other) { return other.first == name; };
+  if (std::any_of(with_.begin() + static_cast<ptrdiff_t>(first), with_.end(), is_same)) {
+    return text_.error_at(named.name.at, SqlState::kDuplicateAlias,
+                          fmt::format("WITH query name \"{}\" specified more than once", name));
+  }
+  Input input;
+  WEIR_TRY(input.query, plan_select(*named.query, QueryRole::kNested));
+  if (named.recursive_at) {
+    WEIR_TRY(input.query.plan, plan_recursion(*named.recursive_at, input.query.plan));
+  }
+  input.scope = Scope::of(name, input.query.plan->schema, input.query.visible);
+  set_catalog_types(input.scope, input.query);
+  WEIR_CHECK(rename({.name = named.name, .column_names = named.column_names}, input));
+  with_.emplace_back(name, std::move(input));
+  return {};
+}
+
 Result<void> QueryPlanner::plan_with(const Select& query) {
   constexpr size_t kNamedMax = 100;
   const size_t before = with_.size();
@@ -133,32 +174,8 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
   OuterReferences* const outer = std::exchange(outer_, nullptr);
   Result<void> done;
   for (const NamedQuery& named : query.with) {
-    const std::string& name = named.name.text;
-    const auto is_same = [&](const auto& other) { return other.first == name; };
-    if (std::any_of(with_.begin() + static_cast<ptrdiff_t>(before), with_.end(), is_same)) {
-      done = text_.error_at(named.name.at, SqlState::kDuplicateAlias,
-                            fmt::format("WITH query name \"{}\" specified more than once", name));
-      break;
-    }
-    Result<Query> planned = plan_select(*named.query, QueryRole::kNested);
-    if (planned && named.recursive_at) {
-      const Result<PlanPtr> plan = plan_recursion(*named.recursive_at, planned->plan);
-      if (plan) planned->plan = *plan;
-      if (!plan) planned = fail(plan.error());
-    }
-    if (!planned) {
-      done = fail(planned.error());
-      break;
-    }
-    Input input{.query = std::move(*planned), .scope = {}};
-    input.scope = Scope::of(name, input.query.plan->schema, input.query.visible);
-    set_catalog_types(input.scope, input.query);
-    Relation columns;
-    columns.name = named.name;
-    for (const Identifier& column : named.column_names) columns.column_names.push_back(column);
-    done = rename(columns, input);
+    done = add_named_query(named, before);
     if (!done) break;
-    with_.emplace_back(name, std::move(input));
   }
   outer_ = outer;
   return done;
@@ -264,10 +281,8 @@ Result<ExpressionPtr> QueryPlanner::bind_item(Binder& binder, const Expr& expr, 
   if (column->type().kind != columnar::TypeKind::kUnknown) return column;
   if (index < result.is_untyped.size()) result.is_untyped[index] = true;
   const bool has_target_type = target_types != nullptr && index < target_types->size();
-  Result<ExpressionPtr> typed =
-      columnar::make_cast(column, has_target_type ? (*target_types)[index] : columnar::Type{columnar::TypeKind::kText});
-  if (!typed) return text_.error_at(expr.at, typed.error());
-  return typed;
+  const columnar::Type type = has_target_type ? (*target_types)[index] : columnar::Type{columnar::TypeKind::kText};
+  return text_.locate(expr.at, columnar::make_cast(column, type));
 }
 
 Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items& items,
@@ -342,9 +357,7 @@ Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryR
   const columnar::SchemaPtr schema = select_list->schema;
   if (query.is_distinct || !items.distinct_on.empty()) result.has_ambiguous_null_key = false;
   if (query.is_distinct) {
-    std::vector<std::string> names;
-    for (const columnar::Field& field : schema->fields) names.push_back(field.name);
-    result.plan = grouped(std::move(result.plan), columns_of(*schema), {}, std::move(names));
+    result.plan = grouped(std::move(result.plan), columns_of(*schema), {}, names_of_fields(*schema));
     result.key = first_columns(result.visible);
     result.is_keyed = result.visible == items.all.size();
   }
@@ -353,9 +366,7 @@ Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryR
     for (size_t i = schema->fields.size() - result.outer_columns; i < schema->fields.size(); ++i)
       each.push_back(column_of(*schema, i));
     for (const size_t column : items.distinct_on) each.push_back(column_of(*schema, column));
-    std::vector<columnar::SortKey> order;
-    for (const ResultOrder& by : result.order) order.push_back({column_of(*schema, by.column), by.order});
-    result.plan = top_n(std::move(result.plan), std::move(each), std::move(order), 0, 1);
+    result.plan = top_n(std::move(result.plan), std::move(each), sort_keys_of(*schema, result.order), 0, 1);
     result.is_keyed = std::ranges::all_of(items.distinct_on, [&](size_t column) { return column < result.visible; });
     result.key = result.is_keyed ? items.distinct_on : std::vector<size_t>();
   }

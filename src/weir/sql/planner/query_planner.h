@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -134,6 +135,7 @@ class QueryPlanner {
 
   // query_planner.cc
   Result<Query> plan_select(const Select& query, QueryRole role);
+  Result<void> add_named_query(const NamedQuery& named, size_t first);
   Result<void> plan_with(const Select& query);
   Result<Query> plan_body(const Select& query, QueryRole role);
   Result<void> apply_where(const Expr& where, Input& from, std::string_view clause = "WHERE");
@@ -208,9 +210,8 @@ class QueryPlanner {
   const SourceText& text_;
   const Catalog& catalog_;
   const CreateViewStatement* view_ = nullptr;  // set by plan_view()
-  AdHocQuery ad_hoc_;
-  const Select* select_ = nullptr;  // the current query
-  PositionUse positions_;           // of the current query
+  const Select* select_ = nullptr;             // the current query
+  PositionUse positions_;                      // of the current query
   std::vector<std::string> reads_;
   std::vector<std::pair<std::string_view, Input>> with_;       // the WITH queries in scope, innermost last
   const std::vector<columnar::Type>* target_types_ = nullptr;  // the types for the untyped columns of the next query to plan
@@ -250,6 +251,13 @@ std::string default_column_name(const Expr& expr);
 bool has_aggregate(const Expr& expr);
 bool has_set_returning_call(const Expr& expr);
 std::vector<size_t> first_columns(size_t count);
+// The positions of the `key` columns in the select list, or nullopt unless all of them are selected.
+std::optional<std::vector<size_t>> visible_key(const std::vector<size_t>& key, std::span<const ExpressionPtr> columns);
+// The outer columns, which are the last columns of the query.
+std::vector<ExpressionPtr> outer_columns_of(const Query& query);
+std::vector<columnar::SortKey> sort_keys_of(const columnar::Schema& schema, const std::vector<ResultOrder>& order);
+// The index of the item that `number` stands for in `clause`, among the `visible` ones.
+Result<size_t> select_list_position(const SourceText& text, const Expr& number, std::string_view clause, size_t visible);
 PlanPtr except_all(const PlanPtr& left, const PlanPtr& right);
 
 }  // namespace weir::sql

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/clause_planner.h"
@@ -54,10 +53,8 @@ PlanPtr intersect_or_except(const PlanPtr& left, const PlanPtr& right, bool is_w
   const size_t count = left->schema->fields.size();
   const ExpressionPtr is_right = column_of(*all->schema, count);
   const auto any = [&](ExpressionPtr of) {
-    Result<columnar::Aggregate> result = is_all ? columnar::make_aggregate("count", nullptr, false, std::move(of))
-                                                : columnar::make_aggregate("bool_or", std::move(of), false, nullptr);
-    WEIR_ASSERT(result.has_value());
-    return std::move(*result);
+    return must_succeed(is_all ? columnar::make_aggregate("count", nullptr, false, std::move(of))
+                               : columnar::make_aggregate("bool_or", std::move(of), false, nullptr));
   };
   std::vector<ExpressionPtr> keys = columns_of(*all->schema);
   keys.resize(count);
@@ -101,9 +98,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
       if (!is_untyped(part, column)) values.push_back(column_of(*part.plan->schema, column));
     }
     if (values.empty()) values.push_back(column_of(*parts[0].plan->schema, column));
-    const Result<Type> common = columnar::common_type("UNION", values);
-    if (!common) return text_.error_at(query.parts[1].at, common.error());
-    types.push_back(*common);
+    WEIR_TRY(types.emplace_back(), text_.locate(query.parts[1].at, columnar::common_type("UNION", values)));
   }
   for (size_t i = 0; i < parts.size(); ++i) {  // untyped literals take the types of the other branches
     if (std::ranges::find(parts[i].is_untyped, true) == parts[i].is_untyped.end()) continue;
@@ -146,10 +141,7 @@ Result<Query> QueryPlanner::plan_set_operation(const Select& query) {
     }
   }
   Query result{.plan = std::move(all), .visible = types.size(), .outer_columns = outer_columns, .names = parts[0].names};
-  if (parts.size() == 1) {
-    result.order = {};
-    result.is_single_row = parts[0].is_single_row;
-  }
+  if (parts.size() == 1) result.is_single_row = parts[0].is_single_row;
   return result;
 }
 
@@ -190,9 +182,8 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
         WEIR_TRY(value, columnar::make_cast(std::move(value), {TypeKind::kText}));
       }
     }
-    Result<ExpressionPtr> array = columnar::make_call("array", std::move(values));
-    if (!array) return text_.error_at(query.rows.front()[column]->at, array.error());
-    arrays.push_back(std::move(*array));
+    WEIR_TRY(arrays.emplace_back(),
+             text_.locate(query.rows.front()[column]->at, columnar::make_call("array", std::move(values))));
     names.push_back(fmt::format("column{}", column + 1));
   }
   PlanPtr rows = source.query.plan;
@@ -270,10 +261,9 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
       return text_.error_at(expr->at, SqlState::kDatatypeMismatch,
                             fmt::format("argument of {} must be type bigint, not type {}", clause, name_of(bound->type())));
     }
-    const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
-    if (!value) return text_.error_at(expr->at, value.error());
-    if (value->is_null()) return std::nullopt;
-    const int64_t count = std::get<int64_t>(value->datum);
+    WEIR_TRY(const columnar::Value value, constant_at(text_, expr->at, whole));
+    if (value.is_null()) return std::nullopt;
+    const int64_t count = std::get<int64_t>(value.datum);
     if (count < 0)
       return text_.error_at(
           expr->at, clause == "LIMIT" ? SqlState::kInvalidRowCountInLimitClause : SqlState::kInvalidRowCountInResultOffsetClause,
@@ -289,12 +279,7 @@ Result<QueryPlanner::Limits> QueryPlanner::limits(const Select& query) const {
 }
 
 PlanPtr QueryPlanner::apply_limits(const Query& query, const Limits& limits) const {
-  const columnar::Schema& schema = *query.plan->schema;
-  std::vector<ExpressionPtr> each;
-  for (size_t i = schema.fields.size() - query.outer_columns; i < schema.fields.size(); ++i) each.push_back(column_of(schema, i));
-  std::vector<columnar::SortKey> order;
-  for (const ResultOrder& by : query.order) order.push_back({column_of(schema, by.column), by.order});
-  return top_n(query.plan, std::move(each), std::move(order), limits.offset, limits.limit);
+  return top_n(query.plan, outer_columns_of(query), sort_keys_of(*query.plan->schema, query.order), limits.offset, limits.limit);
 }
 
 }  // namespace weir::sql

@@ -20,10 +20,7 @@ using columnar::TypeKind;
 Result<size_t> window_time_column(const SourceText& text, const Relation& from, const Scope& scope, const PlanNode& plan,
                                   const Catalog& catalog) {
   const std::string& column = from.time_column.text;
-  Expr name;
-  name.kind = Expr::Kind::kName;
-  name.at = from.time_column.at;
-  name.words.push_back(from.time_column);
+  const Expr name{.kind = Expr::Kind::kName, .at = from.time_column.at, .words = {from.time_column}};
   WEIR_TRY(const size_t time, Binder(text, scope, syntax_of(from.window_function).name).column(name));
   const columnar::Type& type = scope.schema->fields[time].type;
   if (type.kind != TypeKind::kTimestamptz && type.kind != TypeKind::kTimestamp) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include <fmt/format.h>
 
@@ -48,7 +47,7 @@ Result<void> check_now_is_summand(const SourceText& text, const Expr& side) {
 
 // Adds the interval `value` to `sum_us`.
 Result<void> add_now_shift(const SourceText& text, const SignedTerm& term, const columnar::Expression& value, int64_t& sum_us) {
-  const auto* const interval = value.literal() == nullptr ? nullptr : std::get_if<columnar::Interval>(&value.literal()->datum);
+  const auto* const interval = literal_datum<columnar::Interval>(value);
   if (interval == nullptr || interval->months != 0) {
     return text.error_at(term.expr->at, SqlState::kFeatureNotSupported,
                          "an interval that is applied to now() must be a constant without months or years",
@@ -143,11 +142,10 @@ Result<void> bind_time_condition(const Expr& condition, Binder& binder, TimeBoun
     const auto bind_half = [&](const Expr& low, const Expr& high) -> Result<void> {
       if (find_current_time(low) != nullptr || find_current_time(high) != nullptr)
         return bind_now_comparison(low, high, false, at, binder, bounds);
-      WEIR_TRY(ExpressionPtr first, binder.value(low));
-      WEIR_TRY(ExpressionPtr second, binder.value(high));
-      Result<ExpressionPtr> ordered = columnar::make_call("<=", {std::move(first), std::move(second)});
-      if (!ordered) return binder.text().error_at(condition.words[0].at, ordered.error());
-      conditions.push_back(std::move(*ordered));
+      WEIR_TRY(const ExpressionPtr first, binder.value(low));
+      WEIR_TRY(const ExpressionPtr second, binder.value(high));
+      WEIR_TRY(conditions.emplace_back(),
+               binder.text().locate(condition.words[0].at, columnar::make_call("<=", {first, second})));
       return {};
     };
     WEIR_CHECK(bind_half(*sides[1], *sides[0]));

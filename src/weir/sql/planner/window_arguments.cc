@@ -81,9 +81,7 @@ class WindowArgumentBinder {
       if (!typed) return text_.error_at(at, typed.error(), hint);
       argument = std::move(*typed);
     }
-    Result<columnar::Value> value = columnar::constant(*argument);
-    if (!value) return text_.error_at(at, value.error());
-    return value;
+    return constant_at(text_, at, argument);
   }
 
   // For a unit of date_trunc, such as 'week'.

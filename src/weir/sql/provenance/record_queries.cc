@@ -10,6 +10,7 @@
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/planner/query_planner.h"
 #include "weir/sql/provenance/expanded_views.h"
 #include "weir/sql/provenance/record_paths.h"
 #include "weir/sql/replayed_source.h"
@@ -69,9 +70,7 @@ Result<std::vector<ExpressionPtr>> equal_cells(const PlanNode& plan, const Selec
 
 PlanPtr first_rows_by(const PlanPtr& plan, const std::vector<SelectRows::Order>& order, uint64_t offset,
                       std::optional<uint64_t> limit) {
-  std::vector<columnar::SortKey> keys;
-  for (const SelectRows::Order& by : order) keys.push_back({column_of(*plan->schema, by.column), by.order});
-  return top_n(plan, {}, std::move(keys), offset, limit);
+  return top_n(plan, {}, sort_keys_of(*plan->schema, order), offset, limit);
 }
 
 // One row with the columns up to RecordColumn::kValue.

@@ -17,10 +17,7 @@ Result<ExpressionPtr> Binder::row_as_json(const Expr& expr) {
   if (is_name && !has_synonym && scope_.find(text_, expr).value_or(0).has_value()) return nullptr;
   if (is_name && context_ != nullptr && context_->outer_column(expr).value_or(nullptr) != nullptr) return nullptr;
   const auto bind_member = [&](std::string_view column) {
-    Expr reference;
-    reference.kind = Expr::Kind::kName;
-    reference.at = expr.at;
-    reference.words = {expr.words[0], {std::string(column), expr.at}};
+    const Expr reference{.kind = Expr::Kind::kName, .at = expr.at, .words = {expr.words[0], {std::string(column), expr.at}}};
     return bind(reference);
   };
   std::vector<ExpressionPtr> members;

@@ -65,9 +65,7 @@ std::optional<size_t> presence_column(const Scope& scope, size_t column) {
 }
 
 std::optional<Error> missing_field(const SourceText& text, const Scope& scope, const Expr& expr) {
-  Expr parent;
-  parent.kind = Expr::Kind::kName;
-  parent.words = path_of(expr);
+  Expr parent{.kind = Expr::Kind::kName, .words = path_of(expr)};
   if (parent.words.size() < 2) return std::nullopt;
   const Identifier field = parent.words.back();
   parent.words.pop_back();

@@ -1,7 +1,5 @@
 #include "weir/sql/binder/options/idle_timeout.h"
 
-#include <fmt/core.h>
-
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/statement_options.h"
 

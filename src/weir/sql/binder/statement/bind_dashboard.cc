@@ -1,5 +1,4 @@
 // Binds CREATE DASHBOARD: its options, its variables, and each panel with its query.
-#include <algorithm>
 #include <memory>
 #include <set>
 

@@ -93,10 +93,7 @@ Result<void> check_keyed_source(const SourceText& text, const CreateSourceStatem
 
 Result<void> bind_watermark(const SourceText& text, const WatermarkClause& watermark, SourceDefinition& source) {
   const Identifier& name = watermark.column;
-  Expr column;
-  column.kind = Expr::Kind::kName;
-  column.at = name.at;
-  column.words.push_back(name);
+  const Expr column{.kind = Expr::Kind::kName, .at = name.at, .words = {name}};
   const Scope scope = Scope::of("", source.schema, source.declared - streams::nested_column_count(source));
   WEIR_TRY(const size_t time, Binder(text, scope, "WATERMARK").column(column));
   const columnar::Type type = source.schema->fields[time].type;

@@ -40,9 +40,8 @@ Result<StateOptions> bind_state_options(const SourceText& text, const std::vecto
   if (emits_on_window_close) result.lateness_us = 0;
   for (const Option& option : options) {
     const std::string& name = option.name.text;
-    if (!is_state_option(option)) {
+    if (!is_state_option(option))
       return unrecognized_option(text, option, suggest_names(name, {"ttl", "allowed_lateness", "on_change"}));
-    }
     WEIR_CHECK(reject_repeated_option(text, options, option));
     if (name == "on_change") continue;
     WEIR_TRY(const int64_t us, bind_duration_text(text, option.value, name != "ttl"));
