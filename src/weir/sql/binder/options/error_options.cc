@@ -15,6 +15,7 @@
 #include "weir/base/topic_name.h"
 #include "weir/sql/statement_options.h"
 #include "weir/streams/dead_letter.h"
+#include "weir/streams/record_format.h"
 #include "weir/streams/source/error_policy.h"
 
 namespace weir::sql {
