@@ -6,7 +6,7 @@
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/sink/outbox_rows.h"
 #include "weir/streams/state/key_hash.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 #include "weir/streams/weighted_rows.h"
 
 namespace weir::streams {

@@ -10,6 +10,7 @@
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/rank/rank_row.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -24,10 +25,7 @@ struct WeightedRow {
     append_count(list, zigzag(weight));
     append_sized(list, row);
   }
-  void add_to(columnar::BatchBuilder& rows) const {
-    const Result<void> read = read_row(row, rows, weight);
-    WEIR_ASSERT(read, read.error().message());  // the epoch log verifies what it stores
-  }
+  void add_to(columnar::BatchBuilder& rows) const { read_stored_row(row, rows, weight); }
 };
 
 inline void append_weighted_rows(std::string& list, const columnar::Batch& batch) {

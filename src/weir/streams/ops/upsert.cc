@@ -1,13 +1,13 @@
 #include "weir/streams/ops/upsert.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/decode/change_event.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -16,18 +16,10 @@ size_t former_row_bytes(const std::string& key, const std::optional<std::string>
   return kMapEntryBytes + 2 * sizeof(std::string) + key.size() + (row ? row->size() : 0);
 }
 
-template <typename T>
-T fixed_of(std::string_view bytes) {
-  T value;
-  WEIR_ASSERT(bytes.size() >= sizeof value, bytes.size());
-  std::memcpy(&value, bytes.data(), sizeof value);
-  return value;
-}
-
 // The first cell of `cells` (columnar/row.h).
 template <typename T>
 T cell_or(std::string_view cells, T if_null) {
-  return cells.front() == 0 ? if_null : fixed_of<T>(cells.substr(1));
+  return cells.front() == 0 ? if_null : load_stored<T>(cells.substr(1));
 }
 
 // Erases the matching rows of some ranges. Returns true, and resets `next_range`, after the last one.
@@ -51,7 +43,7 @@ bool erase_some_upserted(Table& table, size_t& next_range, Table::Visit matches)
 Upsert::Upsert(const PlanNode& plan, const std::string& name, UpsertResult* result)
     : schema_(plan.schema),
       key_(plan.key),
-      partition_column_(schema_->fields.size() - kHiddenColumns + static_cast<size_t>(HiddenColumn::kPartition)),
+      partition_column_(hidden_column(*schema_, HiddenColumn::kPartition)),
       result_(result),
       rows_(name + " rows", Table::Order::kHashed),
       tombstones_(name + " tombstones", Table::Order::kHashed) {
@@ -77,7 +69,9 @@ Upsert::Version Upsert::version_of(std::string_view row) const {
 }
 
 bool Upsert::sweep_tombstones(TimestampUs watermark) {
-  const auto has_expired = [&](std::string_view, std::string_view row) { return fixed_of<Version>(row).timestamp < watermark; };
+  const auto has_expired = [&](std::string_view, std::string_view row) {
+    return load_stored<Version>(row).timestamp < watermark;
+  };
   if (!erase_some_upserted(tombstones_, next_range_, has_expired)) return false;
   sweep_at_ = std::max(kTombstonesBeforeSweep, 2 * tombstones_.size());
   return true;
@@ -163,7 +157,7 @@ Step Upsert::change(size_t, const Batch& delta, Output& out) {
   std::string bytes;
   const auto last_truncation = [this] {
     const std::optional<std::string_view> stored = tombstones_.size() == 0 ? std::nullopt : tombstones_.find("");
-    return stored ? std::optional(fixed_of<Version>(*stored)) : std::nullopt;
+    return stored ? std::optional(load_stored<Version>(*stored)) : std::nullopt;
   };
   std::optional<Version> truncation = last_truncation();
   for (uint32_t row = std::exchange(next_row_, 0); row < delta.rows; ++row) {
@@ -182,7 +176,7 @@ Step Upsert::change(size_t, const Batch& delta, Output& out) {
     const auto known = row_of(key);
     const auto tombstone = known || tombstones_.size() == 0 ? std::nullopt : tombstones_.find(key);
     if (known && version.is_superseded_by(version_of(*known))) continue;
-    if (tombstone && version.is_superseded_by(fixed_of<Version>(*tombstone))) continue;
+    if (tombstone && version.is_superseded_by(load_stored<Version>(*tombstone))) continue;
     if (!known && delta.weight(row) == kTransientRowWeight) continue;
     remember(key, known);
     if (delta.weight(row) < 0) {
@@ -204,10 +198,6 @@ Step Upsert::finish_epoch(const Frontier& at, Output& out) {
   const bool should_sweep = result_ == nullptr && !at.is_held && (next_range_ > 0 || tombstones_.size() >= sweep_at_);
   if (should_sweep && !sweep_tombstones(at.watermark)) return Step::kMoreOutput;
   columnar::BatchBuilder changes(schema_);
-  const auto add = [&](std::string_view bytes, int64_t weight) {
-    const Result<void> read = read_row(bytes, changes, weight);
-    WEIR_ASSERT(read, read.error().message());  // stored rows are checksummed
-  };
   // Each key adds at most two rows.
   while (!before_.empty() && !changes.is_full() && changes.rows() + 1 < columnar::kBatchRowsMax) {
     const auto changed = before_.extract(before_.begin());
@@ -215,8 +205,8 @@ Step Upsert::finish_epoch(const Frontier& at, Output& out) {
     const std::optional<std::string>& was = changed.mapped();
     before_bytes_ -= former_row_bytes(changed.key(), was);
     if (was && now && *was == *now) continue;
-    if (was) add(*was, -1);
-    if (now) add(*now, 1);
+    if (was) read_stored_row(*was, changes, -1);
+    if (now) read_stored_row(*now, changes);
   }
   if (changes.rows() > 0) out.batches.push_back(changes.finish());
   return before_.empty() ? Step::kDone : Step::kMoreOutput;

@@ -6,7 +6,7 @@
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/ops/time/row_schedule.h"
 #include "weir/streams/result_buffer.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 #include "weir/streams/takeover/passes.h"
 #include "weir/streams/takeover/step_values.h"
 #include "weir/streams/view/stored_rows.h"

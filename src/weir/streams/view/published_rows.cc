@@ -7,11 +7,10 @@
 #include <unordered_map>
 #include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/state/row_weights.h"
 #include "weir/streams/state/table_rows.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 #include "weir/streams/value_forms.h"
 
 namespace weir::streams {
@@ -47,8 +46,7 @@ std::vector<Batch> net_changes(const SchemaPtr& schema, const std::vector<Batch>
   BatchBuilder builder(schema);
   for (const auto& [row, weight] : sums) {
     if (weight == 0) continue;
-    const auto is_read = read_row(row, builder, weight);
-    WEIR_ASSERT(is_read.has_value(), row.size());
+    read_stored_row(row, builder, weight);
     if (builder.is_full()) net.push_back(builder.finish());
   }
   if (builder.rows() > 0) net.push_back(builder.finish());
@@ -98,8 +96,7 @@ void PublishedRows::before_replicated_row(std::string_view key, std::optional<st
 
 void PublishedRows::add_replicated_change(std::string_view values, int64_t weight) {
   if (weight == 0) return;
-  const auto is_read = read_row(values, replicated_->builder, weight);
-  WEIR_ASSERT(is_read.has_value(), format_.layout().name);
+  read_stored_row(values, replicated_->builder, weight);
   if (replicated_->builder.is_full()) replicated_->batches.push_back(replicated_->builder.finish());
 }
 

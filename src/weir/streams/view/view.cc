@@ -10,7 +10,7 @@
 #include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/state/spill.h"
 #include "weir/streams/state/table_rows.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 #include "weir/streams/view/published_rows.h"
 #include "weir/streams/view/row_loan.h"
 #include "weir/streams/view/snapshot_publisher.h"

@@ -1,13 +1,13 @@
 #include "weir/streams/view/view_indexes.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/key_list.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -18,13 +18,6 @@ constexpr std::string_view kIndexProgressPrefix{"\0", 1};
 constexpr auto kIndexComplete = static_cast<int32_t>(kRanges);
 
 std::string_view index_number_bytes(const int32_t& number) { return {reinterpret_cast<const char*>(&number), sizeof number}; }
-
-int32_t read_index_number(std::string_view bytes) {
-  int32_t number = 0;
-  WEIR_ASSERT(bytes.size() >= sizeof number, bytes.size());
-  std::memcpy(&number, bytes.data(), sizeof number);
-  return number;
-}
 
 std::string index_prefix_of(const std::vector<size_t>& columns) {
   WEIR_ASSERT(!columns.empty() && columns.size() <= INT8_MAX, columns.size());
@@ -39,9 +32,9 @@ void ViewIndexes::on_restored() {
   indexes_.clear();
   table_.scan(kIndexProgressPrefix, [&](std::string_view key, std::string_view progress) {
     if (!key.starts_with(kIndexProgressPrefix)) return false;
-    Index index{.columns = {}, .prefix = std::string(key.substr(1)), .progress = read_index_number(progress)};
+    Index index{.columns = {}, .prefix = std::string(key.substr(1)), .progress = load_stored<int32_t>(progress)};
     for (size_t at = 2; at < key.size(); at += sizeof(int32_t))
-      index.columns.push_back(static_cast<size_t>(read_index_number(key.substr(at))));
+      index.columns.push_back(static_cast<size_t>(load_stored<int32_t>(key.substr(at))));
     indexes_.push_back(std::move(index));
     return true;
   });
@@ -104,8 +97,7 @@ void ViewIndexes::build_some(Index& index, const Table& rows, const StoredRows& 
   };
   while (index.progress != kIndexComplete && indexed < kIndexRowsPerStep && table_.bytes() < bytes_max) {
     rows.scan_range(static_cast<size_t>(index.progress++), [&](std::string_view key, std::string_view value) {
-      const Result<void> read = read_row(format.row_of(key, value).values, builder);
-      WEIR_ASSERT(read, format.layout().name);
+      read_stored_row(format.row_of(key, value).values, builder);
       keys.next() += key;
       keys.keep();
       ++indexed;
@@ -152,7 +144,7 @@ std::vector<ViewIndexes::Index> ViewIndexes::complete() const {
 }
 
 std::string_view ViewIndexes::table_key_of(std::string_view entry, std::string_view value) {
-  return entry.substr(entry.size() - static_cast<size_t>(read_index_number(value)));
+  return entry.substr(entry.size() - static_cast<size_t>(load_stored<int32_t>(value)));
 }
 
 }  // namespace weir::streams

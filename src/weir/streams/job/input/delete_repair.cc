@@ -9,6 +9,7 @@
 #include "weir/streams/graph.h"
 #include "weir/streams/job/buffered_input.h"
 #include "weir/streams/state/spill.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -142,8 +143,7 @@ size_t DeleteRepair::retract_range(const Reader& reader) {
   reader.rows->scan_range(next_range_, [&](std::string_view key, std::string_view row) {
     ++checked;
     if (!scan_->lacks(key)) return true;
-    const Result<void> read = read_row(row, tombstones, -1);
-    WEIR_ASSERT(read, read.error().message());  // stored rows are checksummed
+    read_stored_row(row, tombstones, -1);
     if (tombstones.is_full()) dataflows_.queue_change(reader.dataflow, reader.input, tombstones.finish());
     return true;
   });

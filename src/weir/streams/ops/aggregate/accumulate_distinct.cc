@@ -4,6 +4,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/accumulator.h"
 #include "weir/streams/ops/key_list.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -53,13 +54,8 @@ class Distinct final : public Accumulator {
   }
   // Returns 1 if the value has appeared, and -1 if it has disappeared. Within an epoch a retraction may precede its insertion.
   int count(std::string_view key, int64_t weight) {
-    const Table::RowRef place = counts_.edit(key, sizeof(int64_t));
-    int64_t before;
-    std::memcpy(&before, place.row.data(), sizeof before);
-    const int64_t after = before + weight;
-    std::memcpy(place.row.data(), &after, sizeof after);
-    if (after == 0) counts_.erase(key);
-    return static_cast<int>(after > 0) - static_cast<int>(before > 0);
+    const int64_t after = add_to_counted_row(counts_, key, weight);
+    return static_cast<int>(after > 0) - static_cast<int>(after - weight > 0);
   }
 
   AccumulatorPtr inner_;

@@ -8,7 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/collection.h"
-#include "weir/columnar/row.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -19,7 +19,6 @@ class RunningExtremeBy final : public Accumulator {
   explicit RunningExtremeBy(const AccumulatorLayout& layout)
       : Accumulator(layout.offset), best_(layout.table, Table::Order::kHashed) {}
 
-  size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&best_}; }
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
     for (size_t i = 0; i < rows.rows.size(); ++i) offer(groups.keys[rows.groups[i]], values->text(rows.rows[i]));
@@ -27,7 +26,7 @@ class RunningExtremeBy final : public Accumulator {
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     for (const std::string_view group : groups.keys) {
       const std::optional<std::string_view> best = best_.find(group);
-      add_cell(best ? columnar::unpack_collected(*best).cell : std::string_view(), into);
+      read_stored_cell(best ? columnar::unpack_collected(*best).cell : std::string_view(), into);
     }
   }
   bool can_merge() const override { return true; }
@@ -53,7 +52,6 @@ class SortedExtremeBy final : public Accumulator {
  public:
   explicit SortedExtremeBy(const AccumulatorLayout& layout) : Accumulator(layout.offset), values_(layout.table) {}
 
-  size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&values_.table()}; }
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
     for (size_t i = 0; i < rows.rows.size(); ++i) {
@@ -69,7 +67,7 @@ class SortedExtremeBy final : public Accumulator {
         if (key.starts_with(group)) cell = CountedCells::entry_of(key, row).cell;
         return false;
       });
-      add_cell(cell, into);
+      read_stored_cell(cell, into);
     }
   }
 
@@ -79,12 +77,6 @@ class SortedExtremeBy final : public Accumulator {
 };
 
 }  // namespace
-
-void add_cell(std::string_view cell, ColumnBuilder& into) {
-  if (cell.empty()) return into.add_null();
-  const auto is_read = read_cells(cell, into);
-  WEIR_ASSERT(is_read.has_value(), cell.size());
-}
 
 AccumulatorPtr make_extended(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout) {
   using enum columnar::AggregateExtension::Function;

@@ -3,13 +3,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "weir/streams/ops/aggregate/accumulator.h"
 #include "weir/streams/state/table.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -33,33 +33,17 @@ class CountedCells {
   explicit CountedCells(std::string name) : table_(std::move(name), Table::Order::kSorted) {}
 
   void add(std::string_view key, size_t cell_size, int64_t weight) {
-    char* const row = table_.edit(key, kRowBytes).row.data();
-    int64_t count = 0;
-    std::memcpy(&count, row, sizeof count);
-    count += weight;
     const auto size = static_cast<uint32_t>(cell_size);
-    std::memcpy(row, &count, sizeof count);
-    std::memcpy(row + sizeof count, &size, sizeof size);
-    if (count == 0) table_.erase(key);
+    add_to_counted_row(table_, key, weight, {reinterpret_cast<const char*>(&size), sizeof size});
   }
   static Entry entry_of(std::string_view key, std::string_view row) {
-    Entry entry;
-    uint32_t size = 0;
-    std::memcpy(&entry.count, row.data(), sizeof entry.count);
-    std::memcpy(&size, row.data() + sizeof entry.count, sizeof size);
-    entry.cell = key.substr(key.size() - size);
-    return entry;
+    return {read_count(row.data()), key.substr(key.size() - load_stored<uint32_t>(row.data() + sizeof(int64_t)))};
   }
   Table& table() { return table_; }
   const Table& table() const { return table_; }
 
  private:
-  static constexpr size_t kRowBytes = sizeof(int64_t) + sizeof(uint32_t);
-
-  Table table_;
+  Table table_;  // a row is the count, then the size of the cell
 };
-
-// Appends the value of `cell`, or NULL if it is empty.
-void add_cell(std::string_view cell, ColumnBuilder& into);
 
 }  // namespace weir::streams

@@ -7,6 +7,7 @@
 #include "weir/streams/ops/aggregate/accumulate_extended.h"
 #include "weir/streams/ops/aggregate/accumulator.h"
 #include "weir/streams/ops/key_list.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -23,7 +24,6 @@ class Extreme final : public Accumulator {
         is_max_(aggregate.kind == AggregateKind::kMax),
         values_(layout.table, Table::Order::kSorted) {}
 
-  size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&values_}; }
 
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
@@ -52,7 +52,7 @@ class Extreme final : public Accumulator {
       } else {
         values_.scan(group, read);
       }
-      add_cell(cell, into);
+      read_stored_cell(cell, into);
     }
   }
 
@@ -90,13 +90,7 @@ class Extreme final : public Accumulator {
   void count(std::string_view key, const columnar::Column& values, uint32_t row, int64_t weight) {
     cell_.clear();
     append_cell(cell_, values, row);
-    const auto [stored_key, place, is_new] = values_.edit(key, sizeof weight + cell_.size());
-    if (is_new) std::memcpy(place.data() + sizeof weight, cell_.data(), cell_.size());
-    int64_t count;
-    std::memcpy(&count, place.data(), sizeof count);
-    count += weight;
-    std::memcpy(place.data(), &count, sizeof count);
-    if (count == 0) values_.erase(key);
+    add_to_counted_row(values_, key, weight, cell_);
   }
 
   bool is_max_;

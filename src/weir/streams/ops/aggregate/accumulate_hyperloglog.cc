@@ -7,7 +7,6 @@
 #include <array>
 #include <bit>
 #include <cmath>
-#include <cstring>
 #include <memory>
 #include <numbers>
 #include <string>
@@ -18,6 +17,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/accumulate_extended.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -42,9 +42,7 @@ char sketch_rank(uint64_t hash) {
   return static_cast<char>(std::min(std::countl_zero(hash << kSketchIndexBits) + 1, kSketchRankMax));
 }
 uint64_t listed_hash(std::string_view list, size_t index) {
-  uint64_t hash = 0;
-  std::memcpy(&hash, list.data() + index * sizeof hash, sizeof hash);
-  return hash;
+  return load_stored<uint64_t>(list.data() + index * sizeof(uint64_t));
 }
 
 // The correction for empty registers, of which there is the share `x`.
@@ -74,7 +72,6 @@ class HyperLogLog final : public Accumulator {
   explicit HyperLogLog(const AccumulatorLayout& layout)
       : Accumulator(layout.offset), sketches_(layout.table, Table::Order::kHashed) {}
 
-  size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&sketches_}; }
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
     for (size_t i = 0; i < rows.rows.size(); ++i) {

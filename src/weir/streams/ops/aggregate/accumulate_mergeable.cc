@@ -1,12 +1,10 @@
 // Merging for the aggregates that cannot merge their states. The values of the argument are stored, and are inserted into another
 // group or retracted like rows. State: a sorted table (group, value) -> count, value.
-#include <cstring>
 #include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/accumulator.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -60,13 +58,8 @@ class StoredArguments final : public Accumulator {
     cell_.clear();
     if (is_distinct_) append_key(key_, values, row);
     append_cell(is_distinct_ ? cell_ : key_, values, row);
-    const Table::RowRef place = values_.edit(key_, sizeof(int64_t) + cell_.size());
-    if (place.is_new) cell_.copy(place.row.data() + sizeof(int64_t), cell_.size());
-    const int64_t before = read_count(place.row.data());
-    const int64_t after = before + weight;
-    std::memcpy(place.row.data(), &after, sizeof after);
-    if (after == 0) values_.erase(key_);
-    return is_distinct_ ? static_cast<int64_t>(after > 0) - static_cast<int64_t>(before > 0) : weight;
+    const int64_t after = add_to_counted_row(values_, key_, weight, cell_);
+    return is_distinct_ ? static_cast<int64_t>(after > 0) - static_cast<int64_t>(after - weight > 0) : weight;
   }
 
   // Adds the values of group `from` to a group, with their counts multiplied by `sign`.
@@ -84,8 +77,7 @@ class StoredArguments final : public Accumulator {
           next = key;
           return false;
         }
-        const auto is_read = read_cells(is_distinct_ ? row.substr(sizeof(int64_t)) : key.substr(from.size()), values);
-        WEIR_ASSERT(is_read.has_value(), values_.name());
+        read_stored_cell(is_distinct_ ? row.substr(sizeof(int64_t)) : key.substr(from.size()), values);
         rows.push_back(static_cast<uint32_t>(rows.size()));
         weights.push_back(sign * read_count(row.data()));
         return true;

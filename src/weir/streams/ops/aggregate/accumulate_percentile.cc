@@ -5,7 +5,6 @@
 // cursor before its first value.
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -15,6 +14,7 @@
 #include "weir/columnar/portable_nan.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/accumulate_extended.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -59,7 +59,7 @@ class PercentileCursor final : public Accumulator {
       const auto state = load<State>(groups.rows[i]);
       const Found low = state.count > 0 ? find(groups.keys[i], state, index_of(state.count)) : Found{};
       if (!is_continuous() || low.entry.cell.empty()) {
-        add_cell(low.entry.cell, into);
+        read_stored_cell(low.entry.cell, into);
         continue;
       }
       const int64_t index = index_of(state.count);
@@ -93,9 +93,7 @@ class PercentileCursor final : public Accumulator {
   };
 
   static double double_of(std::string_view cell) {
-    double value = 0;
-    if (cell.size() > sizeof value) std::memcpy(&value, cell.data() + cell.size() - sizeof value, sizeof value);
-    return value;
+    return cell.size() > sizeof(double) ? load_stored<double>(cell.data() + cell.size() - sizeof(double)) : 0;
   }
   bool is_continuous() const { return percentile_.function == columnar::AggregateExtension::Function::kPercentileCont; }
   // The index of the percentile among `count` values, or of the lower of the two between which it lies.

@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/accumulator.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -53,11 +54,8 @@ class RunningExtreme final : public Accumulator {
 
  private:
   struct State {
-    T value() const {
-      T value;
-      std::memcpy(&value, bytes, sizeof value);
-      return value;
-    }
+    T value() const { return load_stored<T>(bytes); }
+
     char bytes[sizeof(T)];  // bytes avoid padding for alignment
     bool has_value;
   };
@@ -65,7 +63,7 @@ class RunningExtreme final : public Accumulator {
 
   void offer(State& state, const T& value) const {
     if (state.has_value && !(is_max_ ? is_below(state.value(), value) : is_below(value, state.value()))) return;
-    std::memcpy(state.bytes, &value, sizeof value);
+    store_at(state.bytes, value);
     state.has_value = true;
   }
 
@@ -78,7 +76,6 @@ class RunningExtremeInTable final : public Accumulator {
   RunningExtremeInTable(const Aggregate& aggregate, const AccumulatorLayout& layout)
       : Accumulator(layout.offset), is_max_(aggregate.kind == AggregateKind::kMax), best_(layout.table, Table::Order::kHashed) {}
 
-  size_t size() const override { return 0; }
   std::vector<Table*> tables() override { return {&best_}; }
 
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
@@ -104,12 +101,8 @@ class RunningExtremeInTable final : public Accumulator {
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     best_.prefetch(groups.keys);
     for (const std::string_view group : groups.keys) {
-      if (const auto best = best_.find(group)) {
-        const auto is_read = read_cells(best->substr(sizeof(uint32_t) + key_size_of(*best)), into);
-        WEIR_ASSERT(is_read.has_value(), best_.name());
-      } else {
-        into.add_null();
-      }
+      const auto best = best_.find(group);
+      read_stored_cell(best ? best->substr(sizeof(uint32_t) + key_size_of(*best)) : std::string_view(), into);
     }
   }
 
@@ -124,11 +117,7 @@ class RunningExtremeInTable final : public Accumulator {
  private:
   static constexpr uint32_t kNoCandidate = UINT32_MAX;
 
-  static uint32_t key_size_of(std::string_view row) {
-    uint32_t size;
-    std::memcpy(&size, row.data(), sizeof size);
-    return size;
-  }
+  static uint32_t key_size_of(std::string_view row) { return load_stored<uint32_t>(row.data()); }
   static std::string_view key_of(std::string_view row) { return row.substr(sizeof(uint32_t), key_size_of(row)); }
   bool is_better(std::string_view key, std::string_view than) const { return is_max_ ? than < key : key < than; }
   // Whether row_ is better than the stored row of `group`.
@@ -140,7 +129,7 @@ class RunningExtremeInTable final : public Accumulator {
     row_.assign(sizeof(uint32_t), '\0');
     append_key(row_, values, row);
     const auto key_size = static_cast<uint32_t>(row_.size() - sizeof(uint32_t));
-    std::memcpy(row_.data(), &key_size, sizeof key_size);
+    store_at(row_.data(), key_size);
     if (!improves(group)) return;
     append_cell(row_, values, row);
     best_.put(group, row_);

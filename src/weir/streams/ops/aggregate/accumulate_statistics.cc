@@ -2,7 +2,6 @@
 // deviations are derived without rounding, so a large mean, as of timestamps, costs no digits.
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -12,6 +11,7 @@
 #include "weir/columnar/functions/pair_statistics.h"
 #include "weir/streams/ops/aggregate/accumulate_extended.h"
 #include "weir/streams/ops/aggregate/exact_sum.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -142,9 +142,7 @@ class ExactPairSums final : public Accumulator {
   static double element(std::string_view pair, size_t index) {
     constexpr size_t kCellBytes = 1 + sizeof(double);  // columnar/row.h
     WEIR_ASSERT(pair.size() == 2 * kCellBytes, pair.size());
-    double value = 0;
-    std::memcpy(&value, pair.data() + index * kCellBytes + 1, sizeof value);
-    return value;
+    return load_stored<double>(pair.data() + index * kCellBytes + 1);
   }
 
   columnar::PairResult result_;

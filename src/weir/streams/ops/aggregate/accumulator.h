@@ -7,7 +7,6 @@
 // field indicates whether the group is empty, and the table has no rows for an empty group.
 #pragma once
 
-#include <cstring>
 #include <memory>
 #include <span>
 #include <string>
@@ -16,6 +15,7 @@
 
 #include "weir/columnar/expression/expression.h"
 #include "weir/streams/state/table.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -44,7 +44,7 @@ class Accumulator {
 
   size_t offset() const { return offset_; }
   // The size of the accumulator's state in a group's row. The state is initially zeroed.
-  virtual size_t size() const = 0;
+  virtual size_t size() const { return 0; }
   // `values` is the argument, and is not NULL in any of `rows`. The pointer is null for count(*).
   virtual void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) = 0;
   // Appends the result of each group. A result that cannot be computed is NULL, and adds an error with the group's number.
@@ -66,13 +66,11 @@ class Accumulator {
  protected:
   template <typename State>
   State load(const char* row) const {
-    State state;
-    std::memcpy(static_cast<void*>(&state), row + offset_, sizeof state);
-    return state;
+    return load_stored<State>(row + offset_);
   }
   template <typename State>
   void store(char* row, const State& state) const {
-    std::memcpy(row + offset_, static_cast<const void*>(&state), sizeof state);
+    store_at(row + offset_, state);
   }
   // Calls change(state, row index, weight) with the state of each row's group.
   template <typename State, typename Change>

@@ -11,7 +11,7 @@
 #include "weir/streams/ops/aggregate/group_changes.h"
 #include "weir/streams/ops/rank/rank_row.h"
 #include "weir/streams/ops/time/window.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 #include "weir/streams/value_forms.h"
 
 namespace weir::streams {
@@ -231,10 +231,7 @@ void Group::add_keys(size_t begin, size_t count, const std::vector<ColumnPtr>& k
   }
   if (variant_keys_.empty()) return;
   BatchBuilder builder(variant_schema_);
-  for (const std::string_view form : std::span(new_variants_).subspan(begin, count)) {
-    const auto is_read = read_row(form, builder);
-    WEIR_ASSERT(is_read.has_value(), groups_.name());
-  }
+  for (const std::string_view form : std::span(new_variants_).subspan(begin, count)) read_stored_row(form, builder);
   const Batch forms = builder.finish();
   for (size_t i = 0; i < variant_keys_.size(); ++i) {
     for (uint32_t row = 0; row < forms.rows; ++row) into.column(variant_keys_[i]).add_from(*forms.columns[i], row);
@@ -246,9 +243,7 @@ void Group::record_failed_rows(RowErrors errors, const Batch& delta, Output& out
     const auto at = std::ranges::lower_bound(rows_, error.row) - rows_.begin();
     const std::string_view key = state_keys_[numbers_.row_groups()[static_cast<size_t>(at)]];
     const int64_t weight = delta.weight(error.row);
-    char* count = failure_counts_.edit(key, sizeof(int64_t)).row.data();
-    add_to_count(count, weight);
-    if (read_count(count) == 0) failure_counts_.erase(key);
+    add_to_counted_row(failure_counts_, key, weight);
     out.failed_rows.push_back({std::move(error.reason), weight, error.state, error.row});
   }
 }

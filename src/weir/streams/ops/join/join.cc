@@ -8,6 +8,8 @@
 #include "weir/columnar/row.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/ops/join/join_pairs.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -20,14 +22,9 @@ namespace {
 constexpr size_t kPairsPerStep = size_t{4} * columnar::kBatchRowsMax;
 
 int64_t weight_of(std::string_view row) {
-  int64_t weight;
-  WEIR_ASSERT(row.size() == sizeof weight, row.size());
-  std::memcpy(&weight, row.data(), sizeof weight);
-  return weight;
+  WEIR_ASSERT(row.size() == sizeof(int64_t), row.size());
+  return read_count(row.data());
 }
-
-// Duplicates are stored as counts, so a few cross joins reach this limit quickly.
-FailedRow too_many_join_rows() { return {"a join has more than 2^63 rows", 1, SqlState::kNumericValueOutOfRange}; }
 
 }  // namespace
 
@@ -41,10 +38,7 @@ class Join::Pairs {
 
   // Add both halves of a pair, then call end().
   void add(size_t side, const Batch& batch, uint32_t row) { halves_[side].add_row(batch, row, 1); }
-  void add(size_t side, std::string_view row) {
-    const Result<void> is_read = read_row(row, halves_[side]);
-    WEIR_ASSERT(is_read.has_value(), row.size());
-  }
+  void add(size_t side, std::string_view row) { read_stored_row(row, halves_[side]); }
   void add_nulls(size_t side) {
     for (size_t i = 0; i < halves_[side].schema()->fields.size(); ++i) halves_[side].column(i).add_null();
     halves_[side].end_row();
@@ -169,7 +163,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
       }
       int64_t pair_weight = 0;
       if (__builtin_mul_overflow(weight, weight_of(row), &pair_weight)) {
-        out.failed_rows.push_back(too_many_join_rows());
+        out.failed_rows.push_back(join_weight_overflow());
         return false;
       }
       if (pair_weight == 0) return true;
@@ -184,7 +178,7 @@ Step Join::change(size_t input, const Batch& delta, Output& out) {
     const std::span<char> count = own.rows.edit(place, sizeof(int64_t)).row;
     int64_t copies = 0;
     if (__builtin_add_overflow(weight_of({count.data(), count.size()}), weight, &copies))
-      out.failed_rows.push_back(too_many_join_rows());
+      out.failed_rows.push_back(join_weight_overflow());
     std::memcpy(count.data(), &copies, sizeof copies);
     if (copies == 0) own.rows.erase(place);
   }

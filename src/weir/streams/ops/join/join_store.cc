@@ -11,6 +11,7 @@
 #include "weir/base/prefetch.h"
 #include "weir/streams/ops/join/join_rows.h"
 #include "weir/streams/ops/join/join_sort.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -214,11 +215,7 @@ std::optional<JoinStore::Record> JoinStore::last_before(const Head& head, std::s
   return last;
 }
 
-int64_t JoinStore::matches_of(const Record& record) {
-  int64_t matches = 0;
-  std::memcpy(&matches, record.position.data() - sizeof matches, sizeof matches);
-  return matches;
-}
+int64_t JoinStore::matches_of(const Record& record) { return read_count(record.position.data() - sizeof(int64_t)); }
 
 void JoinStore::add_matches(const Record& record, const Container& container, int64_t weight) {
   const Table::RowRef edited = (container.is_head ? heads_ : chunks_).edit(container.key, 0);

@@ -9,7 +9,6 @@
 // - releases, deadlines: (time, key) -> nothing. A timer is in `releases` if a complete match waits for it.
 #include <algorithm>
 #include <array>
-#include <cstring>
 #include <numeric>
 #include <utility>
 
@@ -24,6 +23,7 @@
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/step_limit.h"
 #include "weir/streams/step_method.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -169,11 +169,10 @@ class MatchRecognize final : public Operator {
 
   // Returns the row in `key`.
   std::string_view add_waiting(std::string_view key, WaitingCopies added) {
-    WaitingCopies copies;
-    const Table::RowRef stored = waiting_.edit(key, sizeof copies);
-    std::memcpy(&copies, stored.row.data(), sizeof copies);
+    const Table::RowRef stored = waiting_.edit(key, sizeof(WaitingCopies));
+    auto copies = load_stored<WaitingCopies>(stored.row.data());
     copies = {copies.count + added.count, stored.is_new ? added.row_begin : copies.row_begin};
-    std::memcpy(stored.row.data(), &copies, sizeof copies);
+    store_at(stored.row.data(), copies);
     if (copies.count == 0) waiting_.erase(key);
     return key.substr(copies.row_begin);
   }
@@ -184,8 +183,7 @@ class MatchRecognize final : public Operator {
     size_t bytes = 0;
     waiting_.scan({}, [&](std::string_view key, std::string_view value) {
       if (read_sorted_time(key) > closed) return false;
-      WaitingCopies copies;
-      std::memcpy(&copies, value.data(), sizeof copies);
+      auto copies = load_stored<WaitingCopies>(value);
       WEIR_ASSERT(copies.count > 0, waiting_.name(), copies.count);
       for (; copies.count > 0 && rows.rows() < kMatchRowsPerStep && bytes < kStepBytesMax; --copies.count) {
         codec_.read(key.substr(copies.row_begin), rows);

@@ -12,6 +12,7 @@
 #include "weir/streams/ops/rank/over_blocks.h"
 #include "weir/streams/ops/rank/rank_operators.h"
 #include "weir/streams/ops/rank/rank_row.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -156,9 +157,7 @@ class OverNthValue final : public OverFunction {
     }
     append_count(carry, static_cast<uint64_t>(seen_rows_));
     carry += cell_;
-    if (cell_.empty()) return into.add_null();
-    const auto is_read = read_cells(cell_, into);
-    WEIR_ASSERT(is_read.has_value(), row);
+    read_stored_cell(cell_, into);
   }
 
  private:

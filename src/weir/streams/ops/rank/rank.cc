@@ -1,7 +1,6 @@
 #include "weir/streams/ops/rank/rank.h"
 
 #include <algorithm>
-#include <cstring>
 #include <limits>
 #include <numeric>
 
@@ -9,6 +8,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -20,19 +20,11 @@ namespace {
 
 constexpr size_t kRankedRowsPerStep = size_t{8} * columnar::kBatchRowsMax;
 
-struct RowHead {
+struct [[gnu::packed]] RowHead {
   int64_t copies;
   uint32_t order_bytes;
 };
-constexpr size_t kRowHeadBytes = sizeof(int64_t) + sizeof(uint32_t);
-
-RowHead head_of(std::string_view row) {
-  RowHead head;
-  WEIR_ASSERT(row.size() >= kRowHeadBytes, row.size());
-  std::memcpy(&head.copies, row.data(), sizeof head.copies);
-  std::memcpy(&head.order_bytes, row.data() + sizeof head.copies, sizeof head.order_bytes);
-  return head;
-}
+static_assert(sizeof(RowHead) == 12, "stored format");
 
 size_t partition_result_bytes(const std::string& partition, const std::vector<Batch>& results) {
   size_t bytes = kMapEntryBytes + sizeof(std::string) + sizeof(std::vector<Batch>) + partition.size();
@@ -71,16 +63,8 @@ Step Rank::change(size_t, const Batch& delta, Output& out) {
     append_key(key, delta, row);
     const size_t row_begin = key.size();
     append_row(key, delta, row);  // equal values may print differently
-    if (!rows_.find(key)) {
-      value.assign(kRowHeadBytes, '\0');
-      std::memcpy(value.data() + sizeof(int64_t), &order_bytes, sizeof order_bytes);
-      value += std::string_view(key).substr(row_begin);
-      rows_.put(key, value);
-    }
-    const std::span<char> kept = rows_.edit(key, 0).row;
-    const int64_t copies = head_of({kept.data(), kept.size()}).copies + delta.weight(row);
-    std::memcpy(kept.data(), &copies, sizeof copies);
-    if (copies == 0) rows_.erase(key);
+    value.assign(reinterpret_cast<const char*>(&order_bytes), sizeof order_bytes).append(key, row_begin);
+    add_to_counted_row(rows_, key, delta.weight(row), value);
   }
   return Step::kDone;
 }
@@ -97,16 +81,15 @@ RankedPartition Rank::read(const std::string& partition) const {
   const uint64_t wanted = looks_back && limit_ ? offset_ + *limit_ : std::numeric_limits<uint64_t>::max();
   rows_.scan(partition, [&](std::string_view key, std::string_view row) {
     if (!key.starts_with(partition) || found.rows() >= wanted) return false;
-    const RowHead head = head_of(row);
+    const auto head = load_stored<RowHead>(row);
     const std::string_view place = key.substr(partition.size(), head.order_bytes);
     // Equal rows are stored once, and expanded here.
-    const uint64_t copies = std::min(static_cast<uint64_t>(std::max<int64_t>(head.copies, 0)), wanted - found.rows());
+    const uint64_t copies = std::min(static_cast<uint64_t>(std::max(int64_t{head.copies}, int64_t{0})), wanted - found.rows());
     if (!charge_memory(row.size() + sizeof(size_t), copies)) return false;
     for (uint64_t copy = 0; copy < copies; ++copy) {
       const bool is_peer = found.rows() > 0 && place == order;
       found.peers_begin.push_back(is_peer ? found.peers_begin.back() : found.rows());
-      const auto is_read = read_row(row.substr(kRowHeadBytes), builder);
-      WEIR_ASSERT(is_read.has_value(), rows_.name());
+      read_stored_row(row.substr(sizeof head), builder);
       if (builder.is_full()) found.batches.push_back(builder.finish());
       order = place;
     }
@@ -170,8 +153,7 @@ void Rank::emit_difference(const Results& before, const Results& after, Output& 
   BatchBuilder changed(schema_);
   for (const auto& [row, weight] : changes) {
     if (weight == 0) continue;
-    const auto is_read = read_row(row, changed, weight);
-    WEIR_ASSERT(is_read.has_value(), rows_.name());
+    read_stored_row(row, changed, weight);
     if (changed.is_full()) out.batches.push_back(changed.finish());
   }
   if (changed.rows() > 0) out.batches.push_back(changed.finish());

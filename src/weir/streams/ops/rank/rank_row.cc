@@ -7,6 +7,7 @@
 #include "weir/base/endian.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -139,8 +140,7 @@ size_t key_size_of_value(std::string_view key, const columnar::Type& type) { ret
 
 void take_cell(std::string_view& cells, const columnar::Field& field, ColumnBuilder& into) {
   const std::string_view rest = columnar::skip_cells(cells, std::span(&field, 1));
-  const auto is_read = read_cells(cells.substr(0, cells.size() - rest.size()), into);
-  WEIR_ASSERT(is_read.has_value(), field.name);
+  read_stored_cell(cells.substr(0, cells.size() - rest.size()), into);
   cells = rest;
 }
 

@@ -7,7 +7,6 @@
 // - Rows: a RankKey -> SortedTopNCount.
 // - Partitions: a key -> SortedTopNHead, then the cutoff. A partition without a head has no time and no cutoff.
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,6 +23,7 @@
 #include "weir/streams/ops/rank/rank_operators.h"
 #include "weir/streams/ops/rank/top_n_difference.h"
 #include "weir/streams/ops/time/expiry_queue.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -40,14 +40,6 @@ struct [[gnu::packed]] SortedTopNHead {
   bool has_cutoff = false;  // rows with a greater key of ORDER BY are beyond the limit
 };
 static_assert(sizeof(SortedTopNHead) == 17, "stored format");
-
-template <typename Prefix>
-Prefix top_n_prefix_of(std::string_view row) {
-  Prefix prefix;
-  WEIR_ASSERT(row.size() >= sizeof prefix, row.size());
-  std::memcpy(static_cast<void*>(&prefix), row.data(), sizeof prefix);
-  return prefix;
-}
 
 class SortedTopN final : public Operator, public RankingOperator {
  public:
@@ -79,7 +71,7 @@ class SortedTopN final : public Operator, public RankingOperator {
   }
 
   void put_recoded(std::string_view key, std::string_view row, Recode recode) override {
-    const size_t size = input_.partition_size(key) + top_n_prefix_of<SortedTopNCount>(row).order_size;
+    const size_t size = input_.partition_size(key) + load_stored<SortedTopNCount>(row).order_size;
     rows_.put(std::string(key.substr(0, size)) + recode(key.substr(size)), row);
   }
 
@@ -117,27 +109,23 @@ class SortedTopN final : public Operator, public RankingOperator {
     const std::optional<std::string_view> stored = heads_.find(key_);
     input_.append_order(key_, row);
     const auto order_size = static_cast<uint32_t>(key_.size() - partition_size);
-    const bool is_beyond = stored && top_n_prefix_of<SortedTopNHead>(*stored).has_cutoff &&
+    const bool is_beyond = stored && load_stored<SortedTopNHead>(*stored).has_cutoff &&
                            std::string_view(key_).substr(partition_size) > stored->substr(sizeof(SortedTopNHead));
     if (is_beyond && is_append_only_) return;
     difference_.codec().append(key_, delta, row);
     const RankKey key{key_, partition_size, order_size};
     if (!is_beyond) changes_.add({.key = key, .payload = {}, .weight = delta.weight(row)});
-    char* const place = rows_.edit(key_, sizeof(SortedTopNCount)).row.data();
-    const SortedTopNCount count{top_n_prefix_of<SortedTopNCount>({place, sizeof(SortedTopNCount)}).copies + delta.weight(row),
-                                order_size};
-    std::memcpy(place, &count, sizeof count);
-    if (count.copies == 0) rows_.erase(key_);
+    add_to_counted_row(rows_, key_, delta.weight(row), {reinterpret_cast<const char*>(&order_size), sizeof order_size});
     if (is_append_only_ && limit_.last != TopNLimit::kUnlimited) count_added_row(key.partition());
   }
 
   SortedTopNHead head_of(std::string_view partition) const {
     const std::optional<std::string_view> stored = heads_.find(partition);
-    return stored ? top_n_prefix_of<SortedTopNHead>(*stored) : SortedTopNHead{};
+    return stored ? load_stored<SortedTopNHead>(*stored) : SortedTopNHead{};
   }
   // Keeps the cutoff.
   void store_head(std::string_view partition, const SortedTopNHead& head) {
-    std::memcpy(heads_.edit(partition, sizeof head).row.data(), &head, sizeof head);
+    store_at(heads_.edit(partition, sizeof head).row.data(), head);
   }
   void store_cutoff(std::string_view partition, const std::optional<std::string>& cutoff, int64_t added) {
     const SortedTopNHead head{head_of(partition).latest, added, cutoff.has_value()};
@@ -190,7 +178,7 @@ class SortedTopN final : public Operator, public RankingOperator {
   void scan(std::string_view partition, std::string_view from, Visit visit) const {
     rows_.scan(from, [&](std::string_view key, std::string_view row) {
       if (!key.starts_with(partition)) return false;
-      const auto count = top_n_prefix_of<SortedTopNCount>(row);
+      const auto count = load_stored<SortedTopNCount>(row);
       return visit(RankKey{key, static_cast<uint32_t>(partition.size()), count.order_size}, int64_t{count.copies});
     });
   }

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <cstring>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/streams/ops/time/event_time.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -21,9 +21,7 @@ constexpr size_t kExpiryItemHeaderBytes = kSortedTimeBytes + sizeof(uint32_t);
 // The size of the first item of `items`, with its header.
 size_t first_expiry_item_bytes(std::string_view items) {
   WEIR_ASSERT(items.size() >= kExpiryItemHeaderBytes, items.size());
-  uint32_t size = 0;
-  std::memcpy(&size, items.data() + kSortedTimeBytes, sizeof size);
-  return kExpiryItemHeaderBytes + size;
+  return kExpiryItemHeaderBytes + load_stored<uint32_t>(items.data() + kSortedTimeBytes);
 }
 
 }  // namespace

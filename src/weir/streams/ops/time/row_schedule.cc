@@ -1,13 +1,11 @@
 #include "weir/streams/ops/time/row_schedule.h"
 
-#include <cstring>
 #include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/time/event_time.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -28,10 +26,7 @@ void RowSchedule::add(TimestampUs time, const Batch& batch, uint32_t row, int64_
   item_.clear();
   append_sorted_time(item_, time);
   append_row(item_, batch, row);
-  char* const stored = sorted_->edit(item_, sizeof weight).row.data();
-  weight += read_count(stored);
-  std::memcpy(stored, &weight, sizeof weight);
-  if (weight == 0) sorted_->erase(item_);
+  add_to_counted_row(*sorted_, item_, weight);
 }
 
 void RowSchedule::flush() {
@@ -43,8 +38,7 @@ bool RowSchedule::emit(TimestampUs until, Output& out) {
   size_t bytes = 0;
   const auto add_row = [&](std::string_view row, const char* weight) {
     if (rows.is_full()) out.batches.push_back(rows.finish());
-    const auto is_read = read_row(row, rows, read_count(weight));
-    WEIR_ASSERT(is_read.has_value(), table().name());
+    read_stored_row(row, rows, read_count(weight));
     bytes += row.size();
   };
   const auto has_room = [&] { return rows.rows() < columnar::kBatchRowsMax / 2 && bytes < kStepBytesMax; };

@@ -1,9 +1,8 @@
 #include "weir/streams/ops/time/window.h"
 
-#include <cstring>
-
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -37,10 +36,8 @@ Window::Window(const PlanNode& plan, const std::string& name)
 TimestampUs Window::closed_until() const {
   const auto row = closed_.find(kClosedKey);
   if (!row) return kNoTime;
-  TimestampUs until;
-  WEIR_ASSERT(row->size() == sizeof until, row->size());
-  std::memcpy(&until, row->data(), sizeof until);
-  return until;
+  WEIR_ASSERT(row->size() == sizeof(TimestampUs), row->size());
+  return load_stored<TimestampUs>(*row);
 }
 
 Step Window::change(size_t, const Batch& delta, Output& out) {

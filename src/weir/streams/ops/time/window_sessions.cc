@@ -22,6 +22,7 @@
 #include "weir/streams/ops/time/expired_keys.h"
 #include "weir/streams/ops/time/expiry_queue.h"
 #include "weir/streams/ops/time/window_states.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -154,12 +155,12 @@ class SessionGroup final : public Operator, public GroupingOperator {
     GroupResults results;
   };
 
-  Header header_of(const char* row) const { return load_header<Header>(row + states_.size()); }
+  Header header_of(const char* row) const { return load_stored<Header>(row + states_.size()); }
   template <typename Change>
   void change_header(char* row, Change change) const {
     Header header = header_of(row);
     change(header);
-    store_header(row + states_.size(), header);
+    store_at(row + states_.size(), header);
   }
 
   // Sets row_sessions_, and removes the late rows from rows_.
@@ -192,7 +193,7 @@ class SessionGroup final : public Operator, public GroupingOperator {
     Header header = header_of(row);
     if (time < header.start || time > header.end || time + gap_us_ >= cursor.next_start) return false;
     header.end = std::max(header.end, time + gap_us_);
-    store_header(row + states_.size(), header);
+    store_at(row + states_.size(), header);
     return true;
   }
 

@@ -17,6 +17,7 @@
 #include "weir/streams/ops/time/expiry_queue.h"
 #include "weir/streams/ops/time/window_grid.h"
 #include "weir/streams/ops/time/window_states.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {
@@ -177,7 +178,7 @@ class SlicedGroup final : public Operator, public GroupingOperator {
     int64_t last = 0;
   };
 
-  Header header_of(const char* row) const { return load_header<Header>(row + states_.size()); }
+  Header header_of(const char* row) const { return load_stored<Header>(row + states_.size()); }
   static void append_slice(std::string& key, int64_t slice) {
     append_key(key, columnar::Value{{columnar::TypeKind::kBigint}, slice});
   }
@@ -206,14 +207,14 @@ class SlicedGroup final : public Operator, public GroupingOperator {
       header.touched = static_cast<uint32_t>(keys_.size());
       previous_states_.append(place.row.data(), states_.size());
     }
-    store_header(place.row.data() + states_.size(), header);
+    store_at(place.row.data() + states_.size(), header);
   }
 
   void forget_touched() {
     for (char* const row : state_rows_) {
       Header header = header_of(row);
       header.touched = 0;
-      store_header(row + states_.size(), header);
+      store_at(row + states_.size(), header);
     }
     // Nothing else removes the slices of windows that never close.
     for (size_t i = 0; !closing_ && i < keys_.size(); ++i) {
@@ -291,7 +292,7 @@ class SlicedGroup final : public Operator, public GroupingOperator {
         continue;
       }
       header.emitted = closed;
-      store_header(slices_.edit(buffer_, 0).row.data() + states_.size(), header);
+      store_at(slices_.edit(buffer_, 0).row.data() + states_.size(), header);
       expiry_.add(std::max(header.slice, closed + 1), run_.prefix);
       return;
     }

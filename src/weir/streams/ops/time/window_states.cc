@@ -6,8 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/row.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -76,10 +75,7 @@ WindowStates::Keys WindowStates::keys_of(const Batch& delta, std::vector<uint32_
 
 Batch WindowStates::read_others(std::span<const std::string_view> encoded) const {
   columnar::BatchBuilder builder(other_schema_);
-  for (const std::string_view row : encoded) {
-    const auto is_read = read_row(row, builder);
-    WEIR_ASSERT(is_read.has_value(), row.size());
-  }
+  for (const std::string_view row : encoded) read_stored_row(row, builder);
   return builder.finish();
 }
 

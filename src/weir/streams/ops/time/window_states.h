@@ -6,7 +6,6 @@
 // state of zeros is empty.
 #pragma once
 
-#include <cstring>
 #include <span>
 #include <string>
 #include <vector>
@@ -15,7 +14,7 @@
 #include "weir/streams/ops/aggregate/group_changes.h"
 #include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/time_steps.h"
-#include "weir/streams/stored_count.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
@@ -70,17 +69,5 @@ class WindowStates {
   size_t size_ = 2 * sizeof(int64_t);
   std::vector<int64_t> weights_;
 };
-
-// Reads and writes a trivially copyable header at any alignment.
-template <typename Header>
-Header load_header(const char* from) {
-  Header header;
-  std::memcpy(static_cast<void*>(&header), from, sizeof header);
-  return header;
-}
-template <typename Header>
-void store_header(char* into, const Header& header) {
-  std::memcpy(into, static_cast<const void*>(&header), sizeof header);
-}
 
 }  // namespace weir::streams
