@@ -26,13 +26,10 @@ T cell_or(std::string_view cells, T if_null) {
 bool erase_some_upserted(Table& table, size_t& next_range, Table::Visit matches) {
   for (size_t bytes = 0; next_range < kRanges; ++next_range) {
     if (bytes >= kStepBytesMax / 4) return false;
-    std::vector<std::string> keys;
-    table.scan_range(next_range, [&](std::string_view key, std::string_view row) {
+    table.erase_in_range(next_range, [&](std::string_view key, std::string_view row) {
       bytes += kMapEntryBytes + key.size() + row.size();
-      if (matches(key, row)) keys.emplace_back(key);
-      return true;
+      return matches(key, row);
     });
-    for (const std::string& key : keys) table.erase(key);
   }
   next_range = 0;
   return true;

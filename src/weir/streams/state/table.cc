@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "weir/base/assert.h"
+#include "weir/streams/ops/key_list.h"
 #include "weir/streams/state/key_hash.h"
 #include "weir/streams/state/order_builder.h"
 #include "weir/streams/state/row_weights.h"
@@ -26,6 +27,13 @@ constexpr size_t kRetainedReadBufferBytesMax = 4096;
 
 // The epoch log stores a key and a row with at least one byte for each size.
 size_t logged_bytes_of(const Entry* entry) { return size_t{entry->key_size} + entry->row_size + 2; }
+
+auto keep_first_row(std::optional<Table::Found>& found, std::string_view prefix) {
+  return [&found, prefix](std::string_view key, std::string_view row) {
+    if (key.starts_with(prefix)) found = {key, row};
+    return false;
+  };
+}
 
 void fill_entry(Entry* entry, std::string_view row) {
   if (!row.empty()) std::memmove(entry->row_begin(), row.data(), row.size());
@@ -343,15 +351,19 @@ bool Table::erase(std::string_view key) {
   return true;
 }
 
+size_t Table::erase_in_range(size_t range, Visit matches) {
+  KeyList keys;
+  scan_range(range, [&](std::string_view key, std::string_view row) {
+    if (matches(key, row)) keys.add(key);
+    return true;
+  });
+  for (size_t i = 0; i < keys.size(); ++i) erase(keys[i]);
+  return keys.size();
+}
+
 void Table::clear() {
-  for (size_t range = 0; range < kRanges && size() > 0; ++range) {
-    std::vector<std::string> keys;
-    scan_range(range, [&](std::string_view key, std::string_view) {
-      keys.emplace_back(key);
-      return true;
-    });
-    for (const std::string& key : keys) erase(key);
-  }
+  for (size_t range = 0; range < kRanges && size() > 0; ++range)
+    erase_in_range(range, [](std::string_view, std::string_view) { return true; });
 }
 
 void Table::prefetch(std::span<const std::string_view> keys) const {
@@ -394,6 +406,18 @@ bool TableRows::scan_range(size_t range, Table::Visit visit) const {
 void Table::scan(std::string_view from, Visit visit) const { rows_->scan(ScanDirection::kAscending, from, visit, true); }
 void Table::scan_back(std::string_view before, Visit visit) const {
   rows_->scan(ScanDirection::kDescending, before, visit, true);
+}
+
+std::optional<Table::Found> Table::first_from(std::string_view from, std::string_view prefix) const {
+  std::optional<Found> found;
+  scan(from, keep_first_row(found, prefix));
+  return found;
+}
+
+std::optional<Table::Found> Table::last_before(std::string_view before, std::string_view prefix) const {
+  std::optional<Found> found;
+  scan_back(before, keep_first_row(found, prefix));
+  return found;
 }
 
 void Table::scan_all(Visit visit) const {

@@ -49,6 +49,9 @@ class Table {
   void put(std::string_view key, std::string_view row);
   // Returns false if the key did not exist.
   bool erase(std::string_view key);
+  // Erases the rows of one range for which `matches` is true. Returns their number.
+  using Visit = FunctionRef<bool(std::string_view key, std::string_view row)>;
+  size_t erase_in_range(size_t range, Visit matches);
   void clear();
   size_t size() const;
   size_t bytes() const;            // memory usage
@@ -67,10 +70,16 @@ class Table {
 
   // Calls `visit` for each row, starting at `from`, until it returns false. Sorted tables only. The table must not change
   // meanwhile.
-  using Visit = FunctionRef<bool(std::string_view key, std::string_view row)>;
   void scan(std::string_view from, Visit visit) const;
   // Like scan(), in descending order, starting at the last key below `before`.
   void scan_back(std::string_view before, Visit visit) const;
+  // The first row that scan() or scan_back() would visit, if its key begins with `prefix`.
+  struct Found {
+    std::string_view key;
+    std::string_view row;
+  };
+  std::optional<Found> first_from(std::string_view from, std::string_view prefix = {}) const;
+  std::optional<Found> last_before(std::string_view before, std::string_view prefix = {}) const;
   // Visits every row: in key order for a sorted table, otherwise in no particular order. The key and the row are valid only
   // during the visit.
   void scan_all(Visit visit) const;

@@ -62,12 +62,8 @@ class SortedExtremeBy final : public Accumulator {
   }
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     for (const std::string_view group : groups.keys) {
-      std::string_view cell;
-      values_.table().scan(group, [&](std::string_view key, std::string_view row) {
-        if (key.starts_with(group)) cell = CountedCells::entry_of(key, row).cell;
-        return false;
-      });
-      read_stored_cell(cell, into);
+      const auto best = values_.table().first_from(group, group);
+      read_stored_cell(best ? CountedCells::entry_of(best->key, best->row).cell : std::string_view(), into);
     }
   }
 

@@ -42,17 +42,8 @@ class Extreme final : public Accumulator {
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
     std::string end;
     for (const std::string_view group : groups.keys) {
-      std::string_view cell;
-      const auto read = [&](std::string_view key, std::string_view row) {
-        if (key.starts_with(group)) cell = row.substr(sizeof(int64_t));
-        return false;
-      };
-      if (is_max_) {
-        values_.scan_back(end.assign(group) += kAboveAll, read);
-      } else {
-        values_.scan(group, read);
-      }
-      read_stored_cell(cell, into);
+      const auto best = is_max_ ? values_.last_before(end.assign(group) += kAboveAll, group) : values_.first_from(group, group);
+      read_stored_cell(best ? best->row.substr(sizeof(int64_t)) : std::string_view(), into);
     }
   }
 

@@ -207,10 +207,7 @@ std::optional<JoinStore::Record> JoinStore::last_before(const Head& head, std::s
     return !last;
   };
   const std::string_view start = chunk_key(head.key, before);
-  chunks_.scan(start, [&](std::string_view key, std::string_view records) {
-    search(key, records);
-    return false;
-  });
+  if (const auto chunk = chunks_.first_from(start)) search(chunk->key, chunk->row);
   if (!last) chunks_.scan_back(start, search);
   return last;
 }

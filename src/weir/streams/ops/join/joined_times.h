@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "weir/streams/ops/time/event_time.h"
 
@@ -38,16 +37,13 @@ class JoinedTimes {
 
  private:
   void discard_in_next_range(TimestampUs horizon) {
-    std::vector<std::string> keys;
     TimestampUs discarded = kNoTime;
-    table_.scan_range(next_range_++ % kRanges, [&](std::string_view key, std::string_view row) {
+    table_.erase_in_range(next_range_++ % kRanges, [&](std::string_view key, std::string_view row) {
       --unchecked_;
-      if (key.empty() || read_sorted_time(row) >= horizon) return true;
+      if (key.empty() || read_sorted_time(row) >= horizon) return false;
       discarded = std::max(discarded, read_sorted_time(row));
-      keys.emplace_back(key);
       return true;
     });
-    for (const std::string& key : keys) table_.erase(key);
     add("", discarded);
   }
   TimestampUs stored(std::string_view key) const {

@@ -78,12 +78,9 @@ RankKey OverRows::key_of_copy(const RankKey& key, uint64_t number) {
 bool OverRows::is_in_open_chunk(const RankKey& position) {
   if (opened_at_.empty() || !opened_at_.starts_with(position.partition())) return false;
   if (!next_chunk_) {
-    next_chunk_.emplace();
-    table_.scan(opened_at_, [&](std::string_view key, std::string_view value) {
-      read_bytes_ += key.size() + value.size();
-      next_chunk_ = key;
-      return false;
-    });
+    const Table::Found next = table_.first_from(opened_at_).value_or(Table::Found());
+    read_bytes_ += next.key.size() + next.row.size();
+    next_chunk_ = next.key;
   }
   return next_chunk_->empty() || compare_positions(position.bytes, *next_chunk_) < 0;
 }
@@ -91,11 +88,10 @@ bool OverRows::is_in_open_chunk(const RankKey& position) {
 void OverRows::move_before(const RankKey& position) {
   if (!is_in_open_chunk(position)) {
     flush();
-    table_.scan_back(position.bytes, [&](std::string_view first, std::string_view value) {
-      read_bytes_ += first.size() + value.size();
-      if (first.starts_with(position.partition())) editor_.open({first, value});
-      return false;
-    });
+    if (const auto chunk = table_.last_before(position.bytes)) {
+      read_bytes_ += chunk->key.size() + chunk->row.size();
+      if (chunk->key.starts_with(position.partition())) editor_.open({chunk->key, chunk->row});
+    }
     opened_at_ = position.bytes;
   }
   editor_.seek(position.bytes);

@@ -35,12 +35,8 @@ inline TimestampUs read_sorted_time(std::string_view key) {
 }
 // The time at the start of the first key of a sorted table.
 inline std::optional<TimestampUs> first_time_in(const Table& table) {
-  std::optional<TimestampUs> time;
-  table.scan({}, [&](std::string_view key, std::string_view) {
-    time = read_sorted_time(key);
-    return false;
-  });
-  return time;
+  const auto first = table.first_from({});
+  return first ? std::optional(read_sorted_time(first->key)) : std::nullopt;
 }
 
 // A time that never decreases, also across restarts. It is kNoTime at first.

@@ -55,11 +55,8 @@ void ExpiryQueue::flush() {
 void ExpiryQueue::put(TimestampUs time, std::string_view items) {
   std::string key;
   append_sorted_time(key, time);
-  int64_t sequence = 0;
-  table_.scan_back(key + '\xFF', [&](std::string_view last, std::string_view) {
-    if (last.starts_with(key)) sequence = read_sorted_time(last.substr(kSortedTimeBytes)) + 1;
-    return false;
-  });
+  const auto last = table_.last_before(key + '\xFF', key);
+  const int64_t sequence = last ? read_sorted_time(last->key.substr(kSortedTimeBytes)) + 1 : 0;
   append_sorted_time(key, sequence);
   table_.put(key, items);
 }
@@ -69,17 +66,13 @@ bool ExpiryQueue::take(TimestampUs until, size_t count, Visit visit) {
   std::string key;
   std::string row;
   for (size_t taken = 0; taken < count;) {
-    key.clear();
-    table_.scan({}, [&](std::string_view first, std::string_view items) {
-      if (read_sorted_time(first) > until) return false;
-      key = first;
-      row = items;
-      return false;
-    });
-    if (key.empty()) {
+    const auto first = table_.first_from({});
+    if (!first || read_sorted_time(first->key) > until) {
       flush();
       return true;
     }
+    key = first->key;
+    row = first->row;
     table_.erase(key);
     for (std::string_view rest = row; !rest.empty();) {
       const TimestampUs time = read_sorted_time(rest);

@@ -148,11 +148,8 @@ class SlicedGroup final : public Operator, public GroupingOperator {
     });
     for (const auto& [key, header] : slices) {
       run_ = {key.substr(0, header.prefix_size), std::max(header.slice, closed_.get() + 1), grid_.last_window(header.slice)};
-      slices_.scan_back(key, [&](std::string_view earlier, std::string_view row) {
-        if (earlier.starts_with(run_.prefix))
-          run_.first = std::max(run_.first, grid_.last_window(header_of(row.data()).slice) + 1);
-        return false;
-      });
+      if (const auto earlier = slices_.last_before(key, run_.prefix))
+        run_.first = std::max(run_.first, grid_.last_window(header_of(earlier->row.data()).slice) + 1);
       while (run_.first <= run_.last) continue_run(false, out);
     }
     emit_results(out);
@@ -261,8 +258,8 @@ class SlicedGroup final : public Operator, public GroupingOperator {
         continue_run(false, out);
         if (run_.first > run_.last) remove_closed_slices(closed);
       } else if (!due_.empty()) {
-        const auto first = first_slice_of(due_.back());
-        if (first && header_of(first->second.data()).emitted != closed) run_ = {due_.back(), was_closed + 1, closed};
+        const auto first = slices_.first_from(due_.back(), due_.back());
+        if (first && header_of(first->row.data()).emitted != closed) run_ = {due_.back(), was_closed + 1, closed};
         due_.pop_back();
       } else {
         expiry_.take(closed, columnar::kBatchRowsMax, [&](int64_t, std::string_view prefix) { due_.emplace_back(prefix); });
@@ -272,21 +269,11 @@ class SlicedGroup final : public Operator, public GroupingOperator {
     return false;
   }
 
-  // The key and the row of the first slice of a key.
-  std::optional<std::pair<std::string_view, std::string_view>> first_slice_of(std::string_view prefix) const {
-    std::optional<std::pair<std::string_view, std::string_view>> first;
-    slices_.scan(prefix, [&](std::string_view key, std::string_view row) {
-      if (key.starts_with(prefix)) first.emplace(key, row);
-      return false;
-    });
-    return first;
-  }
-
   // Removes the slices of run_.prefix that are in no open window, and schedules the next window of that key.
   void remove_closed_slices(int64_t closed) {
-    while (const auto first = first_slice_of(run_.prefix)) {
-      buffer_ = first->first;
-      Header header = header_of(first->second.data());
+    while (const auto first = slices_.first_from(run_.prefix, run_.prefix)) {
+      buffer_ = first->key;
+      Header header = header_of(first->row.data());
       if (grid_.last_window(header.slice) <= closed) {
         slices_.erase(buffer_);
         continue;

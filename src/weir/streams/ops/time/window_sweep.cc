@@ -1,7 +1,6 @@
 #include "weir/streams/ops/time/window_sweep.h"
 
 #include "weir/columnar/row.h"
-#include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/time/event_time.h"
 
 namespace weir::streams {
@@ -33,21 +32,13 @@ void WindowSweep::run(TimestampUs closed, std::span<Table* const> tables, size_t
     end_ = first_key_after(closed);
     least_ = "\xFF";
   }
-  KeyList gone;
   for (size_t seen = 0; next_ < tables.size() * kRanges && seen < rows; ++next_) {
-    Table& table = *tables[next_ / kRanges];
-    gone.clear();
-    table.scan_range(next_ % kRanges, [&](std::string_view key, std::string_view) {
+    tables[next_ / kRanges]->erase_in_range(next_ % kRanges, [&](std::string_view key, std::string_view) {
       ++seen;
-      if (key < end_) {
-        gone.next() += key;
-        gone.keep();
-      } else {
-        add(key);
-      }
-      return true;
+      if (key < end_) return true;
+      add(key);
+      return false;
     });
-    for (const std::string_view key : gone.views()) table.erase(key);
   }
 }
 
