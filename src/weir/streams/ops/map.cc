@@ -39,6 +39,18 @@ void drop_failed_rows(RowErrors errors, const Batch& batch, std::vector<uint32_t
   for (auto& [row, error] : first) out.failed_rows.push_back({std::move(error.reason), batch.weight(row), error.state, row});
 }
 
+std::vector<columnar::ColumnPtr> evaluate_columns(std::span<const ExpressionPtr> expressions, const Batch& delta,
+                                                  std::vector<uint32_t>& rows, Output& out) {
+  columnar::HeldValues held;
+  RowErrors errors;
+  std::vector<columnar::ColumnPtr> values;
+  for (const ExpressionPtr& expression : expressions) values.push_back(held.hold(expression->evaluate(delta, nullptr, errors)));
+  rows.resize(delta.rows);
+  std::iota(rows.begin(), rows.end(), 0);
+  drop_failed_rows(std::move(errors), delta, rows, out);
+  return values;
+}
+
 Map::Map(const PlanNode& plan) : schema_(plan.schema), condition_(plan.condition), columns_(plan.columns) {
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kMap && columns_.size() == schema_->fields.size(), columns_.size());
 }

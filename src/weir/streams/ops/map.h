@@ -23,5 +23,8 @@ class Map final : public Operator {
 void select_true(const columnar::Column& condition, columnar::Selection from, std::vector<uint32_t>& rows);
 // Removes the rows that could not be computed from `rows`, and reports one fault with the row's weight for each.
 void drop_failed_rows(columnar::RowErrors errors, const Batch& batch, std::vector<uint32_t>& rows, Output& out);
+// Evaluates `expressions`, and sets `rows` to the rows of `delta` for which all of them could be computed.
+std::vector<columnar::ColumnPtr> evaluate_columns(std::span<const ExpressionPtr> expressions, const Batch& delta,
+                                                  std::vector<uint32_t>& rows, Output& out);
 
 }  // namespace weir::streams

@@ -1,11 +1,9 @@
 #include "weir/streams/ops/unnest.h"
 
 #include <algorithm>
-#include <numeric>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/array.h"
-#include "weir/columnar/value_limit.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/map.h"
 
@@ -13,7 +11,6 @@ namespace weir::streams {
 
 using columnar::BatchBuilder;
 using columnar::ColumnPtr;
-using columnar::RowErrors;
 
 namespace {
 
@@ -26,17 +23,6 @@ Unnest::Unnest(const PlanNode& plan)
   const size_t added = arrays_.size() + (has_ordinal_ ? 1 : 0);
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kUnnest && schema_->fields.size() == plan.inputs.at(0)->schema->fields.size() + added,
               schema_->fields.size());
-}
-
-Unnest::Cursor Unnest::begin(const Batch& delta, Output& out) const {
-  Cursor open;
-  columnar::HeldValues held;
-  RowErrors errors;
-  for (const ExpressionPtr& array : arrays_) open.arrays.push_back(held.hold(array->evaluate(delta, nullptr, errors)));
-  open.rows.resize(delta.rows);
-  std::iota(open.rows.begin(), open.rows.end(), 0);
-  drop_failed_rows(std::move(errors), delta, open.rows, out);
-  return open;
 }
 
 // Appends `row` with its next element, or with NULL if it has none.
@@ -66,7 +52,11 @@ size_t Unnest::pending_bytes() const {
 }
 
 Step Unnest::change(size_t, const Batch& delta, Output& out) {
-  if (!cursor_) cursor_ = begin(delta, out);
+  if (!cursor_) {
+    Cursor open;
+    open.arrays = evaluate_columns(arrays_, delta, open.rows, out);
+    cursor_ = std::move(open);
+  }
   BatchBuilder expanded(schema_);
   size_t repeated_bytes = 0;  // the bytes of input rows, which are repeated for each element
   for (; cursor_->next_row < cursor_->rows.size(); ++cursor_->next_row) {

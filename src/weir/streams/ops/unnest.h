@@ -29,7 +29,6 @@ class Unnest final : public Operator {
     std::vector<columnar::ColumnPtr> elements;  // the elements of row next_row
     uint32_t next_element = 0;
   };
-  Cursor begin(const Batch& delta, Output& out) const;
   void add(const Batch& delta, uint32_t row, columnar::BatchBuilder& into) const;
 
   std::optional<Cursor> cursor_;

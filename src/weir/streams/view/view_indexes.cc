@@ -98,8 +98,7 @@ void ViewIndexes::build_some(Index& index, const Table& rows, const StoredRows& 
   while (index.progress != kIndexComplete && indexed < kIndexRowsPerStep && table_.bytes() < bytes_max) {
     rows.scan_range(static_cast<size_t>(index.progress++), [&](std::string_view key, std::string_view value) {
       read_stored_row(format.row_of(key, value).values, builder);
-      keys.next() += key;
-      keys.keep();
+      keys.add(key);
       ++indexed;
       if (builder.is_full()) add_entries();
       return true;

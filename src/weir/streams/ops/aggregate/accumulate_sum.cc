@@ -62,46 +62,38 @@ class IntervalSum {
 };
 static_assert(sizeof(IntervalSum) == 48, "stored format");
 
-class NoResult {
- public:
-  NoResult(ColumnBuilder& into, RowErrors& errors) : into_(into), errors_(errors) {}
-  void operator()(uint32_t group, const char* reason) const {
-    const bool is_interval = into_.type().kind == TypeKind::kInterval;
-    into_.add_null();
-    errors_.push_back({group, is_interval ? SqlState::kDatetimeFieldOverflow : SqlState::kNumericValueOutOfRange, reason});
-  }
+void add_no_result(uint32_t group, const char* reason, ColumnBuilder& into, RowErrors& errors) {
+  const bool is_interval = into.type().kind == TypeKind::kInterval;
+  into.add_null();
+  errors.push_back({group, is_interval ? SqlState::kDatetimeFieldOverflow : SqlState::kNumericValueOutOfRange, reason});
+}
 
- private:
-  ColumnBuilder& into_;
-  RowErrors& errors_;
-};
-
-void add_result(double sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, const NoResult& none) {
+void add_result(double sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, RowErrors& errors) {
   if (into.type().kind != TypeKind::kFloat4) return into.add(is_average ? sum / static_cast<double>(count) : sum);
   const auto rounded = static_cast<float>(sum);
-  if (std::isinf(rounded) && !std::isinf(sum)) return none(group, "value out of range: overflow");
+  if (std::isinf(rounded) && !std::isinf(sum)) return add_no_result(group, "value out of range: overflow", into, errors);
   into.add(double{rounded});
 }
 
-void add_result(const Numeric& sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, const NoResult& none) {
+void add_result(const Numeric& sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, RowErrors& errors) {
   if (is_average) {
     const auto average = divide(sum, Numeric::of(count));
-    if (!average) return none(group, "value overflows numeric format");
+    if (!average) return add_no_result(group, "value overflows numeric format", into, errors);
     into.add(*average);
   } else if (into.type().kind == TypeKind::kNumeric) {
     into.add(sum);
   } else if (const __int128 whole = sum.units(); static_cast<int64_t>(whole) == whole) {
     into.add(static_cast<int64_t>(whole));
   } else {
-    none(group, "bigint out of range");
+    add_no_result(group, "bigint out of range", into, errors);
   }
 }
 
-void add_result(const Interval& sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, const NoResult& none) {
+void add_result(const Interval& sum, int64_t count, bool is_average, uint32_t group, ColumnBuilder& into, RowErrors& errors) {
   if (!is_average) return into.add(sum);
   const auto average = columnar::make_call("/", {columnar::make_literal({{TypeKind::kInterval}, sum}),
                                                  columnar::make_literal({{TypeKind::kFloat8}, static_cast<double>(count)})});
-  if (!average || (*average)->literal() == nullptr) return none(group, "interval out of range");
+  if (!average || (*average)->literal() == nullptr) return add_no_result(group, "interval out of range", into, errors);
   into.add_value(*(*average)->literal());
 }
 
@@ -120,18 +112,18 @@ class SumOf final : public Accumulator {
     });
   }
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors& errors) const override {
-    const NoResult none(into, errors);
     for (uint32_t group = 0; group < groups.rows.size(); ++group) {
       const auto state = load<State>(groups.rows[group]);
       const auto sum = state.sum.value();
       if (state.count == 0) {
         into.add_null();
       } else if (!sum) {
-        none(group, is_float(type_.kind)                ? "value out of range: overflow"
-                    : type_.kind == TypeKind::kInterval ? "interval out of range"
-                                                        : "value overflows numeric format");
+        const char* const reason = is_float(type_.kind)                ? "value out of range: overflow"
+                                   : type_.kind == TypeKind::kInterval ? "interval out of range"
+                                                                       : "value overflows numeric format";
+        add_no_result(group, reason, into, errors);
       } else {
-        add_result(*sum, state.count, is_average_, group, into, none);
+        add_result(*sum, state.count, is_average_, group, into, errors);
       }
     }
   }

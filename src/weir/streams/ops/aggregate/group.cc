@@ -9,6 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/group_changes.h"
+#include "weir/streams/ops/map.h"
 #include "weir/streams/ops/rank/rank_row.h"
 #include "weir/streams/ops/time/window.h"
 #include "weir/streams/stored_value.h"
@@ -146,7 +147,7 @@ void Group::skip_late_rows(const Column& times, Output& out) {
 }
 
 Step Group::change(size_t, const Batch& delta, Output& out) {
-  const std::vector<ColumnPtr> keys = evaluate_keys(keys_, delta, rows_, out);
+  const std::vector<ColumnPtr> keys = evaluate_columns(keys_, delta, rows_, out);
   if (progress_) skip_late_rows(*keys[key_order_.front()], out);
   if (rows_.empty()) return Step::kDone;
 

@@ -1,12 +1,9 @@
 #include "weir/streams/ops/aggregate/group_changes.h"
 
 #include <cstring>
-#include <numeric>
 #include <utility>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/value_limit.h"
-#include "weir/streams/ops/map.h"
 
 namespace weir::streams {
 namespace {
@@ -29,18 +26,6 @@ void mark_changed_groups(const columnar::Column& a, const columnar::Column& b, s
 }
 
 }  // namespace
-
-std::vector<columnar::ColumnPtr> evaluate_keys(std::span<const columnar::ExpressionPtr> keys, const Batch& delta,
-                                               std::vector<uint32_t>& rows, Output& out) {
-  columnar::HeldValues held;
-  columnar::RowErrors errors;
-  std::vector<columnar::ColumnPtr> values;
-  for (const columnar::ExpressionPtr& key : keys) values.push_back(held.hold(key->evaluate(delta, nullptr, errors)));
-  rows.resize(delta.rows);
-  std::iota(rows.begin(), rows.end(), 0);
-  drop_failed_rows(std::move(errors), delta, rows, out);
-  return values;
-}
 
 void emit_shown(const GroupResults& results, int64_t weight, Output& out) {
   std::vector<uint32_t> rows;

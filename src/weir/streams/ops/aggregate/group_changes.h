@@ -1,4 +1,4 @@
-// What the operators for GROUP BY have in common: evaluating keys, and emitting the difference between two results.
+// What the operators for GROUP BY have in common: emitting the difference between two results.
 #pragma once
 
 #include <span>
@@ -9,10 +9,6 @@
 #include "weir/streams/ops/aggregate/accumulator.h"
 
 namespace weir::streams {
-
-// Evaluates `keys`, and sets `rows` to the rows of `delta` for which all of them could be computed.
-std::vector<columnar::ColumnPtr> evaluate_keys(std::span<const columnar::ExpressionPtr> keys, const Batch& delta,
-                                               std::vector<uint32_t>& rows, Output& out);
 
 // One row for each of some groups.
 struct GroupResults {

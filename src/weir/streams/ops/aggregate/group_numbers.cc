@@ -169,10 +169,7 @@ void GroupNumbers::assign_words(std::span<const ColumnPtr> columns, std::span<co
     if (number < hashes_.size()) continue;
     add(hash, row);
     group_words_.insert(group_words_.end(), words, words + width);
-    for (const Column* column : texts) {
-      group_texts_.next() += column->text(row);
-      group_texts_.keep();
-    }
+    for (const Column* column : texts) group_texts_.add(column->text(row));
     for (const ColumnPtr& column : columns) append_key(keys_.next(), *column, row);
     keys_.keep();
   }

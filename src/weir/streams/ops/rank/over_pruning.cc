@@ -4,6 +4,7 @@
 
 #include "weir/base/memory_charge.h"
 #include "weir/streams/ops/time/event_time.h"
+#include "weir/streams/ops/time/window_sweep.h"
 
 namespace weir::streams {
 namespace {
@@ -50,8 +51,7 @@ bool OverPruning::prune_by_order(TimestampUs watermark, size_t changes) {
       break;
     }
     const std::string partition(first->key.partition());
-    open = partition;
-    append_open_time(open, until);
+    open.assign(partition).append(first_key_after(until));
     if (first->key.bytes < open) {
       needed_.clear();
       const RankKey position{open, first->key.partition_size, static_cast<uint32_t>(open.size() - partition.size())};

@@ -148,8 +148,7 @@ class OverWindow final : public Operator {
     return {changed_keys_[index], changed_sizes_[index].partition, changed_sizes_[index].order};
   }
   void add_changed_key(const RankKey& key) {
-    changed_keys_.next() += key.bytes;
-    changed_keys_.keep();
+    changed_keys_.add(key.bytes);
     changed_sizes_.push_back({key.partition_size, key.order_size});
     changed_bytes_ += key.bytes.size() + sizeof(size_t) + sizeof(KeySizes);
   }

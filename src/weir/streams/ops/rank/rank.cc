@@ -40,6 +40,7 @@ Rank::Rank(const PlanNode& plan, const std::string& name, RankClosing closing)
       input_(plan, name, closing),
       order_(plan.order),
       functions_(plan.ranks),
+      only_numbers_rows_(only_numbers_rows(plan)),
       offset_(plan.skipped),
       limit_(plan.first),
       rows_(name + ".rows", Table::Order::kSorted),
@@ -74,11 +75,7 @@ RankedPartition Rank::read(const std::string& partition) const {
   BatchBuilder builder(input_schema_);
   std::string order;
   // If no function depends on later rows, the rows after the limit need not be read.
-  const bool looks_back = std::ranges::all_of(functions_, [](const RankFunction& function) {
-    using Kind = RankFunction::Kind;
-    return function.kind == Kind::kRowNumber || function.kind == Kind::kRank || function.kind == Kind::kDenseRank;
-  });
-  const uint64_t wanted = looks_back && limit_ ? offset_ + *limit_ : std::numeric_limits<uint64_t>::max();
+  const uint64_t wanted = only_numbers_rows_ && limit_ ? offset_ + *limit_ : std::numeric_limits<uint64_t>::max();
   rows_.scan(partition, [&](std::string_view key, std::string_view row) {
     if (!key.starts_with(partition) || found.rows() >= wanted) return false;
     const auto head = load_stored<RowHead>(row);

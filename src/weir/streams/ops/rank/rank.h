@@ -42,6 +42,7 @@ class Rank final : public Operator {
   RankInput input_;
   std::vector<columnar::SortKey> order_;
   std::vector<RankFunction> functions_;
+  bool only_numbers_rows_;
   uint64_t offset_;
   std::optional<uint64_t> limit_;
   // Maps (partition key, sort key, row bytes) to (count, sort key size, row).

@@ -1,12 +1,8 @@
 #include "weir/streams/ops/rank/rank_pruning.h"
 
-#include "weir/columnar/row.h"
+#include "weir/streams/ops/time/window_sweep.h"
 
 namespace weir::streams {
-
-void append_open_time(std::string& key, TimestampUs until) {
-  append_key(key, columnar::Value{{columnar::TypeKind::kTimestamptz}, until + 1});
-}
 
 bool RankPruning::add_work() {
   constexpr size_t kWorkPerStep = 4096;
@@ -19,8 +15,7 @@ bool RankPruning::erase_range(std::string_view begin, std::string_view end) {
   erased_.clear();
   table_.scan(begin, [&](std::string_view key, std::string_view) {
     if (key >= end) return false;
-    erased_.next() += key;
-    erased_.keep();
+    erased_.add(key);
     is_done = add_work();
     return is_done;
   });
@@ -30,9 +25,7 @@ bool RankPruning::erase_range(std::string_view begin, std::string_view end) {
 
 bool RankPruning::erase_until(TimestampUs until) {
   if (until == kNoTime) return true;
-  std::string end;
-  append_open_time(end, until);
-  return erase_range({}, end);
+  return erase_range({}, first_key_after(until));
 }
 
 }  // namespace weir::streams

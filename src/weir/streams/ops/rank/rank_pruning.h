@@ -11,9 +11,6 @@
 
 namespace weir::streams {
 
-// Appends the key of the first time after `until`.
-void append_open_time(std::string& key, TimestampUs until);
-
 class RankPruning {
  public:
   explicit RankPruning(Table& table) : table_(table) {}

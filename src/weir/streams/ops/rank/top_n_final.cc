@@ -116,8 +116,7 @@ class FinalTopN final : public Operator {
       const uint64_t copies = take_count(value);
       const uint64_t peer_size = take_count(value);
       rank_row(key.substr(0, peer_size), key.substr(peer_size), copies, out);
-      ranked.next() += key;
-      ranked.keep();
+      ranked.add(key);
       output_.add_work(key.size());
       return !output_.is_step_over();
     });

@@ -156,8 +156,7 @@ class PackedTopN final : public Operator, public RankingOperator {
   void find_partitions() {
     table_.prefetch(numbers_.new_keys());
     for (const std::string_view key : numbers_.new_keys()) {
-      keys_.next() += key;
-      keys_.keep();
+      keys_.add(key);
       pending_bytes_ += sizeof(Partition) + kNumberBytes + 2 * key.size();
       Partition& partition = partitions_.emplace_back();
       const std::optional<std::string_view> stored = table_.find(key);

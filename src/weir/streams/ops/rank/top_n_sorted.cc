@@ -183,10 +183,6 @@ class SortedTopN final : public Operator, public RankingOperator {
     });
   }
 
-  void note_erased(std::string_view key) {
-    erased_.next() += key;
-    erased_.keep();
-  }
   void erase_noted() {
     for (size_t i = 0; i < erased_.size(); ++i) rows_.erase(erased_[i]);
     erased_.clear();
@@ -195,7 +191,7 @@ class SortedTopN final : public Operator, public RankingOperator {
   template <typename Visit>
   void erase_rows(std::string_view partition, Visit visit) {
     scan(partition, partition, [&](const RankKey& key, int64_t copies) {
-      note_erased(key.bytes);
+      erased_.add(key.bytes);
       return visit(key, copies);
     });
     erase_noted();
@@ -253,7 +249,7 @@ class SortedTopN final : public Operator, public RankingOperator {
     }
     difference_.output().add_work(0);
     const bool is_needed = can_include && difference_.add(key.order(), key.row(), before, copies, out);
-    if (!is_needed && is_append_only_) note_erased(key.bytes);
+    if (!is_needed && is_append_only_) erased_.add(key.bytes);
     if (!walk_->cutoff && difference_.is_full()) walk_->cutoff = key.order();
     return true;
   }

@@ -51,8 +51,7 @@ bool RowSchedule::emit(TimestampUs until, Output& out) {
     sorted_->scan({}, [&](std::string_view key, std::string_view weight) {
       if (read_sorted_time(key) > until) return false;
       add_row(key.substr(kSortedTimeBytes), weight.data());
-      due.next() += key;
-      due.keep();
+      due.add(key);
       return has_room();
     });
     is_done = has_room();

@@ -15,8 +15,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
-#include "weir/streams/ops/aggregate/group_changes.h"
 #include "weir/streams/ops/convertible.h"
+#include "weir/streams/ops/map.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/ops/time/expired_keys.h"
 #include "weir/streams/ops/time/row_schedule.h"
@@ -70,7 +70,7 @@ class TimeFilter final : public ReplayableFilter, public SchedulingOperator {
   std::optional<TimestampUs> next_watermark_timer() const override { return has_ttl_ ? schedule_.next_time() : std::nullopt; }
 
   Step change(size_t, const Batch& delta, Output& out) override {
-    const std::vector<columnar::ColumnPtr> bounds = evaluate_keys(bounds_, delta, rows_, out);
+    const std::vector<columnar::ColumnPtr> bounds = evaluate_columns(bounds_, delta, rows_, out);
     const TimestampUs clock = earliest_.value_or(clock_.get());
     Waiting waiting;
     size_t kept = 0;

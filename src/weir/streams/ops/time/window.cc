@@ -2,6 +2,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/ops/time/closing.h"
 #include "weir/streams/stored_value.h"
 
 namespace weir::streams {
@@ -69,10 +70,7 @@ void Window::add_windows(const Batch& delta, int64_t back, TimestampUs closed, s
     // Values at the extremes of int64, such as infinity, are not valid event times.
     const auto time = times.get<TimestampUs>(row);
     const bool is_time = !times.is_null(row) && time > INT64_MIN + 2 * size_us_ && time < INT64_MAX - size_us_;
-    if (!is_time && back == 0 && delta.weight(row) > 0) {
-      ++out.untimed_rows;
-      out.last_untimed_row = row;
-    }
+    if (!is_time && back == 0) count_untimed(delta, row, out);
     const TimestampUs start = is_time ? window_start(time, slide_us_) - back : 0;
     const bool is_in = is_time && time < start + size_us_;
     const bool is_closed = is_in && start + size_us_ <= closed;

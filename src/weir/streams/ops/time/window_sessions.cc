@@ -70,8 +70,7 @@ class SessionGroup final : public Operator, public GroupingOperator {
     numbers_.assign(keys.others.columns, rows_);
     for (const std::string_view key : numbers_.new_keys()) {
       cursors_.emplace_back();
-      prefixes_.next() += key;
-      prefixes_.keep();
+      prefixes_.add(key);
       pending_bytes_ += kTouchedBytes + 3 * key.size();
     }
     // The states change only after their previous results are saved.

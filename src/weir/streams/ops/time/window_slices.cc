@@ -342,8 +342,7 @@ class SlicedGroup final : public Operator, public GroupingOperator {
   }
 
   void add_row(std::string_view others, WindowStates::Bounds bounds) {
-    others_.next() += others;
-    others_.keep();
+    others_.add(others);
     others_bytes_ += others.size();
     bounds_.push_back(bounds);
   }

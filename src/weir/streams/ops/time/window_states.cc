@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/streams/ops/map.h"
 #include "weir/streams/stored_value.h"
 
 namespace weir::streams {
@@ -67,7 +68,7 @@ GroupLayout WindowStates::layout(Table& states) const {
 }
 
 WindowStates::Keys WindowStates::keys_of(const Batch& delta, std::vector<uint32_t>& rows, Output& out) const {
-  Keys keys{.others = {.schema = other_schema_, .columns = evaluate_keys(keys_, delta, rows, out), .rows = delta.rows}};
+  Keys keys{.others = {.schema = other_schema_, .columns = evaluate_columns(keys_, delta, rows, out), .rows = delta.rows}};
   keys.position = std::move(keys.others.columns.back());
   keys.others.columns.pop_back();
   return keys;
