@@ -7,6 +7,7 @@
 
 #include "weir/base/crc32c.h"
 #include "weir/base/is_among.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
 #include "weir/codec/percent.h"
@@ -26,12 +27,6 @@ std::string column_digest(const columnar::Field& column) {
   return base64url_encode(as_bytes(bytes)).substr(0, kColumnDigestChars);
 }
 
-std::string_view take_cut_part(std::string_view& rest, char separator) {
-  const std::string_view part = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-  return part;
-}
-
 std::optional<int64_t> parse_cut_integer(std::string_view text, int64_t min = 0) {
   return parse_integer<int64_t>(text, {.min = min, .max = kCutIntegerMax});
 }
@@ -44,16 +39,16 @@ std::string packed_warnings(const TableCut& table) {
 
 std::optional<TableCut> parse_table_cut(std::string_view text) {
   TableCut table;
-  table.topic = take_cut_part(text, ' ');
-  const std::optional<Uuid> id = Uuid::parse(take_cut_part(text, ' '));
-  for (std::string_view ends = take_cut_part(text, ' '); !ends.empty();) {
-    const std::optional<int64_t> end = parse_cut_integer(take_cut_part(ends, ','));
+  table.topic = take_part(text, ' ');
+  const std::optional<Uuid> id = Uuid::parse(take_part(text, ' '));
+  for (std::string_view ends = take_part(text, ' '); !ends.empty();) {
+    const std::optional<int64_t> end = parse_cut_integer(take_part(ends, ','));
     if (!end) return std::nullopt;
     table.ends.emplace_back(*end);
   }
-  const std::string_view has_all_rows = take_cut_part(text, ' ');
-  const std::string_view columns = take_cut_part(text, ' ');
-  std::optional<std::string> warning = codec::percent_decoded(take_cut_part(text, ' '));
+  const std::string_view has_all_rows = take_part(text, ' ');
+  const std::string_view columns = take_part(text, ' ');
+  std::optional<std::string> warning = codec::percent_decoded(take_part(text, ' '));
   if (!is_topic_name(table.topic) || !id || (has_all_rows != "0" && has_all_rows != "1") || !warning) return std::nullopt;
   if (columns.size() % kColumnDigestChars != 0 || !std::ranges::all_of(columns, is_topic_name_char)) return std::nullopt;
   table.topic_id = *id;
@@ -64,7 +59,7 @@ std::optional<TableCut> parse_table_cut(std::string_view text) {
   for (size_t mark = table.warning.rfind(kVersionWarningMark); table.warning.find(' ', mark) != std::string::npos;
        mark = table.warning.rfind(kVersionWarningMark)) {
     std::string_view part = std::string_view(table.warning).substr(mark + 1);
-    const ColumnDigests affected{std::string(take_cut_part(part, ' '))};
+    const ColumnDigests affected{std::string(take_part(part, ' '))};
     table.version_warnings.insert(table.version_warnings.begin(), {affected, std::string(part)});
     table.warning.resize(mark);
   }
@@ -72,14 +67,14 @@ std::optional<TableCut> parse_table_cut(std::string_view text) {
 }
 
 std::optional<Cut> parse_cut_text(std::string_view text) {
-  std::string_view head = take_cut_part(text, ';');
-  const std::optional<int64_t> number = parse_cut_integer(take_cut_part(head, ' '));
-  const std::optional<int64_t> marked = parse_cut_integer(take_cut_part(head, ' '));
-  const std::optional<int64_t> time = parse_cut_integer(take_cut_part(head, ' '), kNoTimestamp);
+  std::string_view head = take_part(text, ';');
+  const std::optional<int64_t> number = parse_cut_integer(take_part(head, ' '));
+  const std::optional<int64_t> marked = parse_cut_integer(take_part(head, ' '));
+  const std::optional<int64_t> time = parse_cut_integer(take_part(head, ' '), kNoTimestamp);
   if (!number || !marked || !time) return std::nullopt;
   Cut cut{.number = *number, .marked = *marked, .time = *time, .tables = {}};
   while (!text.empty()) {
-    std::optional<TableCut> table = parse_table_cut(take_cut_part(text, ';'));
+    std::optional<TableCut> table = parse_table_cut(take_part(text, ';'));
     if (!table) return std::nullopt;
     cut.tables.push_back(std::move(*table));
   }
@@ -115,7 +110,7 @@ std::string cut_text(const Cut& cut) {
 
 std::optional<std::string_view> find_cut_text(std::string_view checkpoint) {
   constexpr std::string_view kLabel = R"("cut":")";
-  std::string_view line = take_cut_part(checkpoint, '\n');
+  std::string_view line = take_part(checkpoint, '\n');
   const size_t label = line.find(kLabel);
   if (label == std::string_view::npos) return std::nullopt;
   line.remove_prefix(label + kLabel.size());

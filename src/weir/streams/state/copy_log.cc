@@ -14,26 +14,6 @@ namespace {
 
 constexpr size_t kCopyChunkBytes = size_t{1} << 20;
 
-// Encodes a catalog frame again, with the new names.
-class CatalogRenamer final : public FrameVisitor {
- public:
-  explicit CatalogRenamer(const LogRenames& renames) : renames_(renames) {}
-  const Bytes& frame() const { return frame_; }
-
- private:
-  Result<void> catalog(LogCatalog catalog) override {
-    rename_in_catalog(catalog, renames_);
-    frame_ = encode(catalog);
-    return {};
-  }
-  Result<void> epoch(EpochHeader) override { return {}; }
-  void row(size_t, std::string_view, std::optional<std::string_view>) override {}
-  void image(size_t) override {}
-
-  const LogRenames& renames_;
-  Bytes frame_;
-};
-
 struct FileCopy {
   std::unique_ptr<runtime::File> from;
   std::unique_ptr<runtime::File> to;
@@ -106,9 +86,9 @@ void rename_in_catalog(LogCatalog& catalog, const LogRenames& renames) {
 }
 
 Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames) {
-  CatalogRenamer renamer(renames);
-  WEIR_CHECK(read_frame(body, renamer));
-  return renamer.frame();
+  WEIR_TRY(LogCatalog catalog, parse_catalog(body));
+  rename_in_catalog(catalog, renames);
+  return encode(catalog);
 }
 
 runtime::Task<Result<void>> copy_epoch_log(runtime::Disk* disk, std::string from, std::string to, const LogRenames* renames) {

@@ -72,7 +72,7 @@ std::unexpected<Error> malformed(const char* what) {
   return fail(ErrorCode::kMalformedFile, fmt::format("malformed frame: {}", what));
 }
 
-Result<void> read_catalog(Reader& in, FrameVisitor& visitor) {
+Result<LogCatalog> read_catalog(Reader& in) {
   const auto format = in.integer<uint8_t>();
   if (format < kEpochLogFormatMin || format > kEpochLogFormat) {
     return fail(ErrorCode::kUnsupportedFeature,
@@ -92,7 +92,7 @@ Result<void> read_catalog(Reader& in, FrameVisitor& visitor) {
     for (uint32_t tables = in.unsigned_varint(); tables > 0 && !in.failed(); --tables) dataflow.tables.push_back(get_text(in));
   }
   if (in.failed() || in.remaining() > 0) return malformed("invalid catalog");
-  return visitor.catalog(std::move(catalog));
+  return catalog;
 }
 
 EpochHeader get_head(Reader& in, FrameKind kind) {
@@ -214,7 +214,8 @@ Result<bool> FrameCursor::read(FrameVisitor& visitor, size_t rows_max) {
   if (!std::exchange(has_begun_, true)) {
     const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
     if (kind == FrameKind::kCatalog) {
-      WEIR_CHECK(read_catalog(in, visitor));
+      WEIR_TRY(LogCatalog catalog, read_catalog(in));
+      WEIR_CHECK(visitor.catalog(std::move(catalog)));
       return false;
     }
     WEIR_CHECK(read_record_start(in, kind, visitor));
@@ -256,6 +257,11 @@ std::optional<EpochNumbers> parse_epoch_numbers(ByteView body) {
 }
 
 bool is_part_frame(ByteView body) { return !body.empty() && static_cast<FrameKind>(body.front()) == FrameKind::kPart; }
+
+Result<LogCatalog> parse_catalog(ByteView body) {
+  Reader in(body.subspan(sizeof(FrameKind)));
+  return read_catalog(in);
+}
 
 std::optional<uint64_t> parse_catalog_epoch(ByteView body) {
   Reader in(body);

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
-#include <exception>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <utility>
 
@@ -17,13 +17,9 @@ namespace weir::streams {
 
 // Thrown by a table that cannot read a spilled row. Operators could not tell an error value from a missing row unless every one
 // of their reads checked it.
-class SpillFailure final : public std::exception {
+class SpillFailure final : public std::runtime_error {
  public:
-  explicit SpillFailure(std::string reason) : reason_(std::move(reason)) {}
-  const char* what() const noexcept override { return reason_.c_str(); }
-
- private:
-  std::string reason_;
+  using std::runtime_error::runtime_error;
 };
 
 // Shared by the Spiller and the files, which may outlive it.
