@@ -2,23 +2,19 @@
 // rows must stay within the limit.
 #include <algorithm>
 
+#include "weir/streams/ops/rank/rank_row.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/takeover/comparison.h"
-#include "weir/streams/value_forms.h"
 
 namespace weir::streams {
 namespace {
-
-bool is_stored_with_cell(const columnar::Type& type) {
-  return has_multiple_forms(type.kind) || type.kind == columnar::TypeKind::kArray;
-}
 
 // The values that two tied rows are known to share.
 class SharedValues {
  public:
   void add(const ExpressionPtr& value) {
     all_.push_back(value);
-    if (is_stored_with_cell(value->type())) return;
+    if (needs_cell(value->type().kind)) return;
     identical_.push_back(value);
     schema_.fields.push_back({value->text(), value->type()});
   }
@@ -51,7 +47,7 @@ std::vector<std::string> tie_breakers(const PlanNode& top, const Expressions& co
   if (!input.unique_keys.empty()) return breakers;
   for (const ExpressionPtr& column : columns) {
     const std::string form = "the form of " + value_text(column);
-    if (is_stored_with_cell(column->type()) && std::ranges::count(breakers, form) == 0) breakers.push_back(form);
+    if (needs_cell(column->type().kind) && std::ranges::count(breakers, form) == 0) breakers.push_back(form);
   }
   return breakers;
 }

@@ -24,10 +24,7 @@ void add_counted_view_row(const ViewLayout& layout, std::string key, const std::
     const std::optional<std::string_view> plain = table.find(key);
     if (plain ? plain->substr(sizeof weight) != values : table.find(key + values).has_value()) key += values;
   }
-  const std::span<char> row = table.edit(key, sizeof weight + values.size()).row;
-  values.copy(row.data() + sizeof weight, values.size());
-  add_to_count(row.data(), weight);
-  if (read_count(row.data()) == 0) table.erase(key);
+  add_to_counted_row(table, key, weight, values);
 }
 
 Result<void> write_view_rows(const ViewLayout& layout, const Batch& changes, Table& table) {

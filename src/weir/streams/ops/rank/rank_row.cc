@@ -8,7 +8,6 @@
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/stored_value.h"
-#include "weir/streams/value_forms.h"
 
 namespace weir::streams {
 
@@ -19,8 +18,6 @@ namespace {
 
 constexpr char kRankNullKey = '\xFE';
 constexpr int kRankZeroHead = 0x80;
-
-bool needs_cell(TypeKind kind) { return has_multiple_forms(kind) || kind == TypeKind::kArray; }
 
 size_t integer_key_bytes(std::string_view key) {
   const int head = static_cast<uint8_t>(key.front());

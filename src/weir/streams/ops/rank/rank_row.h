@@ -15,6 +15,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/batch.h"
+#include "weir/streams/value_forms.h"
 
 namespace weir::streams {
 
@@ -35,6 +36,8 @@ class RankRowCodec {
   std::vector<size_t> cell_columns_;
 };
 
+// Whether the key of a value does not determine it.
+inline bool needs_cell(columnar::TypeKind kind) { return has_multiple_forms(kind) || kind == columnar::TypeKind::kArray; }
 // The size of the key of the value at the start of `key`.
 size_t key_size_of_value(std::string_view key, const columnar::Type& type);
 // Decodes the cell of type `field` at the start of `cells`, and removes it.
