@@ -86,7 +86,7 @@ void rename_in_catalog(LogCatalog& catalog, const LogRenames& renames) {
 }
 
 Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames) {
-  WEIR_TRY(LogCatalog catalog, parse_catalog(body));
+  WEIR_TRY(LogCatalog catalog, parse_log_catalog(body));
   rename_in_catalog(catalog, renames);
   return encode(catalog);
 }

@@ -22,7 +22,7 @@ struct LogRenames {
 // Returns `name` after all of `renames.names`.
 std::string renamed(std::string name, const LogRenames& renames);
 void rename_in_catalog(LogCatalog& catalog, const LogRenames& renames);
-// Returns a whole catalog frame with the new names. Errors: those of parse_catalog().
+// Returns a whole catalog frame with the new names. Errors: those of parse_log_catalog().
 Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames);
 
 // No job may write to `from` during the copy. `to` is an empty directory; the copy is durable afterwards. `renames` may be null.

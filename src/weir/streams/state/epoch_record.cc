@@ -258,7 +258,7 @@ std::optional<EpochNumbers> parse_epoch_numbers(ByteView body) {
 
 bool is_part_frame(ByteView body) { return !body.empty() && static_cast<FrameKind>(body.front()) == FrameKind::kPart; }
 
-Result<LogCatalog> parse_catalog(ByteView body) {
+Result<LogCatalog> parse_log_catalog(ByteView body) {
   Reader in(body.subspan(sizeof(FrameKind)));
   return read_catalog(in);
 }

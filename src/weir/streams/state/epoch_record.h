@@ -152,7 +152,7 @@ std::optional<EpochNumbers> parse_epoch_numbers(ByteView body);
 // A part counts only if an epoch's record follows it before any catalog.
 bool is_part_frame(ByteView body);
 // `body` is that of a catalog frame. Errors: kMalformedFile; kUnsupportedFeature for the format of another release.
-Result<LogCatalog> parse_catalog(ByteView body);
+Result<LogCatalog> parse_log_catalog(ByteView body);
 // Returns LogCatalog::epoch for a catalog frame, and nullopt for any other frame.
 std::optional<uint64_t> parse_catalog_epoch(ByteView body);
 
