@@ -351,14 +351,13 @@ bool Table::erase(std::string_view key) {
   return true;
 }
 
-size_t Table::erase_in_range(size_t range, Visit matches) {
+void Table::erase_in_range(size_t range, Visit matches) {
   KeyList keys;
   scan_range(range, [&](std::string_view key, std::string_view row) {
     if (matches(key, row)) keys.add(key);
     return true;
   });
   for (size_t i = 0; i < keys.size(); ++i) erase(keys[i]);
-  return keys.size();
 }
 
 void Table::clear() {

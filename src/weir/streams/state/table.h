@@ -33,6 +33,7 @@ class TableRows;
 class Table {
  public:
   enum class Order : uint8_t { kHashed, kSorted };
+  using Visit = FunctionRef<bool(std::string_view key, std::string_view row)>;
 
   // `name` is unique within its dataflow. The epoch log stores it, so it must never change.
   Table(std::string name, Order order);
@@ -49,9 +50,8 @@ class Table {
   void put(std::string_view key, std::string_view row);
   // Returns false if the key did not exist.
   bool erase(std::string_view key);
-  // Erases the rows of one range for which `matches` is true. Returns their number.
-  using Visit = FunctionRef<bool(std::string_view key, std::string_view row)>;
-  size_t erase_in_range(size_t range, Visit matches);
+  // Erases the rows of one range for which `matches` is true.
+  void erase_in_range(size_t range, Visit matches);
   void clear();
   size_t size() const;
   size_t bytes() const;            // memory usage
