@@ -21,12 +21,19 @@
 
 namespace weir::engine {
 
+struct ObjectEntry;  // objects_file.h
+
 // Returns the privileges required by statements that were prepared together. `before` is the full catalog before them.
 std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepared>& prepared, const sql::Catalog& before);
 // The privileges that an object's owner must have for as long as its job runs.
 std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog);
 // The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
+
+// A changed function changes the rows of its dependents, which run with their owners' permissions. It therefore requires the
+// privileges to replace them. `removed` are the objects of the previous version of a file.
+void add_function_privileges(const std::vector<sql::Prepared>& prepared, const std::vector<ObjectEntry>& removed,
+                             const sql::Catalog& before, const sql::Catalog& after, std::vector<RequiredPrivilege>& required);
 
 // Appends `permission` on the topics of the subjects that `format` names in the cluster's own registry.
 void add_subject_privileges(const streams::RecordFormat& format, auth::Permission permission,

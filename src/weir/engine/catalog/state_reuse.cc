@@ -6,10 +6,11 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/continuation.h"
-#include "weir/engine/catalog/dropped_columns.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/table_text.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/source/source_columns.h"
 
 namespace weir::engine {
 namespace {
@@ -62,6 +63,32 @@ std::string current_signature(const DataflowDefinition& dataflow, const PlanReci
   if (!definitions.has_dataflow(dataflow.name)) return result_signature(dataflow);
   return result_signature(definitions.for_job(dataflow.name, recipe.not_inlined)) +
          (recipe.not_inlined ? inlined_options_text(catalog, dataflow.name, *recipe.not_inlined) : "");
+}
+
+std::set<std::string> table_fields_read(const DataflowDefinition& dataflow, const streams::SourceDefinition& table) {
+  std::set<std::string> fields;
+  for (const size_t column : streams::columns_read(*dataflow.plan(), table.name))
+    fields.insert(table.schema->fields[column].name);
+  return fields;
+}
+
+// Returns the recipe of `running` without the columns that the tables of `wanted` no longer have. Even an unread column affects
+// the names that a join generates, and with them the signature of the plan.
+PlanRecipe without_dropped_columns(PlanRecipe recipe, const DataflowDefinition& running, const DataflowDefinition& wanted) {
+  for (StoredStatement& statement : recipe.statements) {
+    sql::TableText table(statement.sql);
+    const auto old = std::ranges::find(running.sources, table.syntax().name.text, &streams::SourceDefinition::name);
+    const auto now = std::ranges::find(wanted.sources, table.syntax().name.text, &streams::SourceDefinition::name);
+    if (old == running.sources.end() || now == wanted.sources.end()) continue;
+    // With an ErrorPolicy, every column decides which records are rows.
+    if (old->on_error != nullptr || table_fields_read(running, *old) != table_fields_read(wanted, *now)) continue;
+    for (const columnar::Field& field : old->schema->fields) {
+      const sql::ColumnDeclaration* const column = now->schema->find(field.name) ? nullptr : table.column_of_field(field.name);
+      if (column != nullptr && !table.is_key(column->name.text)) table.drop_column(*column);
+    }
+    statement.sql = table.text();
+  }
+  return recipe;
 }
 
 // Whether the last statement of `recipe` defines `name` with these columns under planner version `planner`.

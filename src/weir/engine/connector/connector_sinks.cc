@@ -5,16 +5,23 @@
 #include <fmt/core.h>
 
 #include "weir/connect/sink/connector_sink_writer.h"
-#include "weir/engine/connector/connector_errors.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/connector/sink_loop.h"
 #include "weir/engine/view_warnings.h"
+#include "weir/sql/parser/source_text.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 namespace {
 
 constexpr Duration kSinkFlushPoll = 10ms;
+
+// Adds the line of `sql` and a caret to an error of connect::Options. Other errors are returned unchanged.
+Error positioned_option_error(const Error& error, std::string_view sql) {
+  const SqlDetail* const detail = error.sql_detail();
+  if (detail == nullptr || detail->position == 0 || error.sql_state() != SqlState::kInvalidParameterValue) return error;
+  return sql::SourceText(sql).error_at({detail->position - 1, detail->position}, error).error();
+}
 
 bool awaits_first_commit(const DeploymentStatus& deployment, std::string_view sink) {
   const RunningJob* const job = deployment.serving(sink);

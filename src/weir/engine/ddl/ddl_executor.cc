@@ -8,7 +8,6 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
-#include "weir/engine/catalog/function_privileges.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
@@ -19,7 +18,6 @@
 #include "weir/engine/ddl/copy_guard.h"
 #include "weir/engine/ddl/created_topics.h"
 #include "weir/engine/ddl/edit_inputs.h"
-#include "weir/engine/ddl/forced_drop.h"
 #include "weir/engine/ddl/missing_fields.h"
 #include "weir/engine/ddl/recovered_outputs.h"
 #include "weir/engine/ddl/sink_schemas.h"
