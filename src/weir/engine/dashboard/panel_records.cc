@@ -7,11 +7,11 @@
 
 #include <fmt/format.h>
 
-#include "weir/client/admin.h"
 #include "weir/codec/json_writer.h"
 #include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query/view_pins.h"
+#include "weir/engine/table/table_topic.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
@@ -110,15 +110,6 @@ bool complete_records(ViewRows& listed, const ViewRows& complete) {
   return has_all;
 }
 
-// Finding the gaps of compaction reads the whole topic.
-Task<bool> may_be_compacted(client::Cluster* cluster, std::string topic, client::Patience patience) {
-  client::Admin admin(*cluster);
-  const client::Resource resource{client::ResourceType::kTopic, std::move(topic)};
-  const auto configs = co_await admin.describe_configs(resource, patience);
-  const auto only_deletes = [](const client::ConfigEntry& one) { return one.name == "cleanup.policy" && one.value == "delete"; };
-  co_return !configs || std::ranges::none_of(*configs, only_deletes);
-}
-
 void add_source_records(codec::JsonWriter& json, const StatementResult& result, size_t bytes_max) {
   constexpr auto kFirst = static_cast<size_t>(sql::RecordColumn::kRecord);
   columnar::Schema schema = result.rows->schema;
@@ -213,9 +204,11 @@ Task<Result<std::vector<std::string>>> PanelRecords::check_topics(sql::RecordQue
     topics.push_back(source.topic);
     const client::Patience patience{Deadline::at(context_.env.executor.now() + kOffsetsTimeMax), stop_.token()};
     const Result<void> retained = co_await check_log_starts(&context_.cluster, &source, patience);
-    const bool is_compacted = co_await may_be_compacted(&context_.cluster, source.topic, patience);
+    // Finding the gaps of compaction reads the whole topic.
+    const auto configs = co_await read_topic_configs(&context_.cluster, source.topic, patience);
     Result<void> complete;
-    if (is_compacted) complete = co_await check_not_compacted(&context_.cluster, &source, INT64_MAX, patience);
+    if (!configs || configs->value("cleanup.policy") != "delete")
+      complete = co_await check_not_compacted(&context_.cluster, &source, INT64_MAX, patience);
     for (const Result<void>* const check : {&retained, &std::as_const(complete)}) {
       if (*check) continue;
       if (check->error().sql_state() != SqlState::kObjectNotInPrerequisiteState) co_return fail(check->error());

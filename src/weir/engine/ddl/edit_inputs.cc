@@ -10,6 +10,7 @@
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/request.h"
+#include "weir/engine/table/table_topic.h"
 #include "weir/sql/planning_cancel.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/ops/rank/top_n_final.h"
@@ -53,12 +54,8 @@ Task<TopicFacts> read_topic_facts(client::Cluster* cluster, std::string topic, c
 
 Task<CompactedRecords> find_compacted_records(client::Cluster* cluster, std::string topic, int64_t count_max,
                                               client::Patience patience) {
-  client::Admin admin(*cluster);
-  const auto configs = co_await admin.describe_configs({client::ResourceType::kTopic, topic}, patience);
-  const auto compacts = [](const client::ConfigEntry& entry) {
-    return entry.name == "cleanup.policy" && entry.value.value_or("").contains("compact");
-  };
-  if (configs && std::ranges::none_of(*configs, compacts)) co_return CompactedRecords{.is_complete = true};
+  const auto configs = co_await read_topic_configs(cluster, topic, patience);
+  if (configs && !configs->is_compacted()) co_return CompactedRecords{.is_complete = true};
   const Result<CompactedRecords> found = co_await count_compacted_records(cluster, std::move(topic), count_max, patience);
   co_return found.value_or(CompactedRecords());
 }

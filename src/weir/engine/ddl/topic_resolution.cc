@@ -1,6 +1,5 @@
 #include "weir/engine/ddl/topic_resolution.h"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,10 +10,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/client/admin.h"
 #include "weir/codec/json.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/engine/query/topic_columns.h"
+#include "weir/engine/table/table_topic.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/streams/decode/debezium_json.h"
@@ -66,12 +65,8 @@ Task<Result<sql::SubjectSchemas>> schema_of_part(EngineContext* context, streams
 Task<Result<bool>> is_compacted_topic(client::Cluster* cluster, std::string topic, client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
   if (existing.empty()) co_return false;
-  client::Admin admin(*cluster);
-  WEIR_CO_TRY(const auto configs, co_await admin.describe_configs({client::ResourceType::kTopic, topic}, patience));
-  for (const client::ConfigEntry& config : configs) {
-    if (config.name == "cleanup.policy") co_return config.value.value_or("").contains("compact");
-  }
-  co_return false;
+  WEIR_CO_TRY(const TopicConfigs configs, co_await read_topic_configs(cluster, topic, patience));
+  co_return configs.is_compacted();
 }
 
 // From the latest schema of a subject, or else from the newest record. Nullopt if the topic has no change events.
@@ -119,16 +114,8 @@ Task<void> note_change_events(EngineContext* context, const sql::ResolveRequest*
   if (markers && !markers->empty() && markers->front()->partitions.size() == 1 && markers->front()->name != topic)
     columns->transaction_topic = markers->front()->name;
   sql::set_event_columns(*columns, *relation);
-  client::Admin admin(context->cluster);
-  const client::Resource resource{client::ResourceType::kTopic, topic};
-  const auto configs = co_await admin.describe_configs(resource, patience);
-  if (!configs) co_return;
-  const auto value = [&](std::string_view name) {
-    const auto found = std::ranges::find(*configs, name, &client::ConfigEntry::name);
-    return found == configs->end() ? "" : found->value.value_or("");
-  };
-  if (!value("cleanup.policy").contains("delete") || (value("retention.ms") == "-1" && value("retention.bytes") == "-1"))
-    co_return;
+  const auto configs = co_await read_topic_configs(&context->cluster, topic, patience);
+  if (!configs || !configs->deletes_records()) co_return;
   sql::add_column_warning(
       *relation,
       fmt::format(

@@ -7,6 +7,7 @@
 
 #include "weir/base/retention_readers.h"
 #include "weir/client/admin.h"
+#include "weir/engine/table/table_topic.h"
 
 namespace weir::engine {
 namespace {
@@ -118,16 +119,12 @@ Task<Result<void>> OffsetGroups::prepare_renames(const RenamePlan* plan) {
 
 Task<void> OffsetGroups::find_held(const Objects* next, std::vector<NewReader>* readers) {
   const client::Patience limit = patience(kGroupRequestTimeMax);
-  client::Admin admin(context_.cluster);
   std::map<std::string, RetentionReaders> by_topic;
   for (NewReader& reader : *readers) {
     for (const streams::SourceDefinition& source : next->dataflow(*reader.entry)->sources) {
       if (!by_topic.contains(source.topic)) {
-        const client::Resource topic{client::ResourceType::kTopic, source.topic};
-        const auto described = co_await admin.describe_configs(topic, limit);
-        const std::vector<client::ConfigEntry> options = described.value_or(std::vector<client::ConfigEntry>());
-        const auto list = std::ranges::find(options, kRetentionReadersOption, &client::ConfigEntry::name);
-        by_topic.emplace(source.topic, RetentionReaders(list == options.end() ? "" : list->value.value_or("")));
+        const auto configs = co_await read_topic_configs(&context_.cluster, source.topic, limit);
+        by_topic.emplace(source.topic, RetentionReaders(configs ? configs->value(kRetentionReadersOption) : ""));
       }
       reader.is_held =
           reader.is_held || by_topic.at(source.topic).covers(fmt::format("{}{}", kSqlReaderPrefix, reader.entry->name));

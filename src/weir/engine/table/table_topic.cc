@@ -5,28 +5,13 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/client/admin.h"
 
 namespace weir::engine {
 namespace {
 
 using runtime::Task;
 
-std::string value_of(const std::vector<client::ConfigEntry>& configs, std::string_view name) {
-  const auto found = std::ranges::find(configs, name, &client::ConfigEntry::name);
-  return found == configs.end() ? "" : found->value.value_or("");
-}
-
-bool has_unlimited_retention(const std::vector<client::ConfigEntry>& configs) {
-  return value_of(configs, "retention.ms") == "-1" && value_of(configs, "retention.bytes") == "-1";
-}
-
-bool deletes_records(const std::vector<client::ConfigEntry>& configs) {
-  return value_of(configs, "cleanup.policy").contains("delete") && !has_unlimited_retention(configs);
-}
-
-Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* cluster, const RowTopic* spec,
-                                        client::Patience patience) {
+Task<Result<void>> check_existing_topic(client::Cluster* cluster, const RowTopic* spec, client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({spec->name}, patience));
   const auto partitions = found.empty() ? -1 : static_cast<int32_t>(found.front()->partitions.size());
   if (spec->partitions > 0 && partitions > 0 && partitions != spec->partitions) {
@@ -36,10 +21,9 @@ Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* c
                     spec->name, partitions, spec->partitions));
   }
   if (!spec->has_key || !spec->keeps_all_rows) co_return Result<void>();
-  const auto configs = co_await admin->describe_configs({client::ResourceType::kTopic, spec->name}, patience);
+  const auto configs = co_await read_topic_configs(cluster, spec->name, patience);
   if (!configs) co_return Result<void>();  // a user may be allowed to write but not to describe configs
-  const bool is_compacted = value_of(*configs, "cleanup.policy").contains("compact");
-  if (is_compacted || has_unlimited_retention(*configs)) co_return Result<void>();
+  if (configs->is_compacted() || configs->has_unlimited_retention()) co_return Result<void>();
   co_return fail(SqlState::kObjectNotInPrerequisiteState,
                  fmt::format("topic \"{0}\" has a retention limit, which would delete rows; to enable compaction, run: weir "
                              "topic alter {0} --config cleanup.policy=compact",
@@ -47,6 +31,18 @@ Task<Result<void>> check_existing_topic(client::Admin* admin, client::Cluster* c
 }
 
 }  // namespace
+
+std::string TopicConfigs::value(std::string_view name) const {
+  const auto found = std::ranges::find(entries, name, &client::ConfigEntry::name);
+  return found == entries.end() ? "" : found->value.value_or("");
+}
+
+Task<Result<TopicConfigs>> read_topic_configs(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  client::Admin admin(*cluster);
+  const client::Resource resource{client::ResourceType::kTopic, std::move(topic)};
+  WEIR_CO_TRY(std::vector<client::ConfigEntry> entries, co_await admin.describe_configs(resource, patience));
+  co_return TopicConfigs{std::move(entries)};
+}
 
 Task<Result<void>> create_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience) {
   client::Admin admin(*cluster);
@@ -62,15 +58,13 @@ Task<Result<void>> create_topic(client::Cluster* cluster, RowTopic spec, client:
 Task<Result<void>> ensure_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience) {
   const Result<void> made = co_await create_topic(cluster, spec, patience);
   if (made || made.error().code() != ErrorCode::kTopicAlreadyExists) co_return made;
-  client::Admin admin(*cluster);
-  co_return co_await check_existing_topic(&admin, cluster, &spec, patience);
+  co_return co_await check_existing_topic(cluster, &spec, patience);
 }
 
 Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, client::Patience patience) {
   if (!topic.keeps_all_rows) co_return "";
-  client::Admin admin(*cluster);
-  const auto configs = co_await admin.describe_configs({client::ResourceType::kTopic, topic.name}, patience);
-  if (!configs || !deletes_records(*configs)) co_return "";
+  const auto configs = co_await read_topic_configs(cluster, topic.name, patience);
+  if (!configs || !configs->deletes_records()) co_return "";
   co_return fmt::format(
       "the table loses rows when retention deletes records of topic \"{0}\". To keep them: weir topic alter {0} {1}", topic.name,
       topic.has_key ? "--config cleanup.policy=compact" : "--config retention.ms=-1 --config retention.bytes=-1");
@@ -79,11 +73,11 @@ Task<std::string> retention_warning(client::Cluster* cluster, RowTopic topic, cl
 Task<Result<bool>> disable_default_retention(client::Cluster* cluster, std::string topic, client::Patience patience) {
   client::Admin admin(*cluster);
   const client::Resource resource{client::ResourceType::kTopic, std::move(topic)};
-  WEIR_CO_TRY(const std::vector<client::ConfigEntry> configs, co_await admin.describe_configs(resource, patience));
+  WEIR_CO_TRY(const TopicConfigs configs, co_await read_topic_configs(cluster, resource.name, patience));
   const auto is_chosen = [](const client::ConfigEntry& entry) {
     return entry.source == client::ConfigSource::kTopic && (entry.name == "retention.ms" || entry.name == "retention.bytes");
   };
-  if (!deletes_records(configs) || std::ranges::any_of(configs, is_chosen)) co_return false;
+  if (!configs.deletes_records() || std::ranges::any_of(configs.entries, is_chosen)) co_return false;
   std::vector<client::ConfigChange> changes = {{"retention.ms", "-1"}, {"retention.bytes", "-1"}};
   WEIR_CO_CHECK(co_await admin.alter_configs(resource, std::move(changes), patience));
   co_return true;
