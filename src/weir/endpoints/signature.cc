@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/auth/digest.h"
 #include "weir/base/split.h"
@@ -79,8 +79,7 @@ Result<void> verify_signature(const sql::WebhookSignature& rules, std::string_vi
   const SignedRequest sent = signed_request_of(rules, request);
   if (sent.signatures.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "the request has no signature");
   const Bytes expected = auth::hmac(auth::Hash::kSha256, key, as_bytes(sent.prefix + request.body));
-  std::string hexadecimal;
-  for (const std::byte one : expected) hexadecimal += fmt::format("{:02x}", std::to_integer<int>(one));
+  const std::string hexadecimal = fmt::format("{:02x}", fmt::join(expected, ""));
   const std::string base64 = base64_encode(expected);
   const auto is_valid = [&](std::string_view signature) {
     return auth::constant_time_equal(as_bytes(ascii_lower(signature)), as_bytes(hexadecimal)) ||

@@ -47,9 +47,7 @@ WarningType issue_type(RowIssue::Kind kind, bool has_ttl) {
 
 std::string warning_hash(std::string_view text) {
   const Bytes hash = auth::digest(auth::Hash::kSha256, as_bytes(text));
-  std::string digits;
-  for (size_t i = 0; i < kWarningIdBytes; ++i) digits += fmt::format("{:02x}", static_cast<unsigned>(hash[i]));
-  return digits;
+  return fmt::format("{:02x}", fmt::join(ByteView(hash).first(kWarningIdBytes), ""));
 }
 
 // `text` continues a sentence about the subject. Objects with the same text share the ID.

@@ -1,8 +1,8 @@
 #include "weir/engine/warnings.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
+
+#include "weir/base/split.h"
 
 namespace weir::engine {
 
@@ -13,10 +13,7 @@ Warnings as_warnings(std::string_view text) {
 }
 
 void append_warning(Warnings& warnings, std::string_view text) {
-  while (!text.empty()) {
-    const size_t length = warnings.emplace_back(text.substr(0, text.find('\n'))).size();
-    text.remove_prefix(std::min(length + 1, text.size()));
-  }
+  while (!text.empty()) warnings.emplace_back(take_part(text, '\n'));
 }
 
 void append_warnings(Warnings& warnings, const Warnings& more) { warnings.insert(warnings.end(), more.begin(), more.end()); }

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "weir/engine/query_error.h"
+#include "weir/sql/parser/print.h"
 
 namespace weir::engine {
 namespace {
@@ -53,9 +54,9 @@ Task<Result<void>> AccessStatements::check_roles(const sql::AccessChange* change
     if (change->action == sql::AccessChange::Action::kDropRole) {
       const std::vector<ObjectEntry>& entries = store_.objects().file.objects;
       if (std::ranges::find(entries, role_principal(name).text(), &ObjectEntry::owner) == entries.end()) continue;
-      co_return fail(query_error(SqlState::kDependentObjectsStillExist,
-                                 fmt::format("role \"{}\" cannot be dropped because it owns objects", name),
-                                 fmt::format("Drop them, or run REASSIGN OWNED BY {} TO another role.", as_identifier(name))));
+      co_return fail(query_error(
+          SqlState::kDependentObjectsStillExist, fmt::format("role \"{}\" cannot be dropped because it owns objects", name),
+          fmt::format("Drop them, or run REASSIGN OWNED BY {} TO another role.", sql::print_quoted_name(name))));
     }
     if (change->action != sql::AccessChange::Action::kCreateRole) continue;
     if (!roles->is_supported) {

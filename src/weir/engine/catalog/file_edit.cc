@@ -9,6 +9,7 @@
 #include "weir/engine/catalog/saved_versions.h"
 #include "weir/engine/request.h"
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/table_alteration.h"
 
@@ -164,8 +165,8 @@ std::string resume_statement(const ObjectEntry& entry) { return alter_statement(
 
 std::string alter_statement(const ObjectEntry& entry, std::string_view action) {
   const bool is_plain = entry.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
-  return fmt::format("ALTER {} {} {}", ascii_upper(name_of(entry.kind)), is_plain ? entry.name : as_identifier(entry.name),
-                     action);
+  return fmt::format("ALTER {} {} {}", ascii_upper(name_of(entry.kind)),
+                     is_plain ? entry.name : sql::print_quoted_name(entry.name), action);
 }
 
 RemainingObjects without_unit(const Objects& objects, const std::string& unit, const std::string& owner,

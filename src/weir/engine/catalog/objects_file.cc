@@ -164,10 +164,8 @@ Result<std::vector<alert::Silence::Match>> parse_matches(const codec::JsonValue&
 Result<void> parse_silences(const codec::JsonValue& list, std::vector<alert::Silence>& silences) {
   for (const codec::JsonValue& item : list.items) {
     alert::Silence& silence = silences.emplace_back();
-    WEIR_TRY(const uint64_t since, number_field(item, "since"));
-    WEIR_TRY(const uint64_t until, number_field(item, "until"));
-    silence.since_us = static_cast<int64_t>(since);
-    silence.until_us = static_cast<int64_t>(until);
+    WEIR_TRY(silence.since_us, number_field(item, "since"));
+    WEIR_TRY(silence.until_us, number_field(item, "until"));
     WEIR_TRY(silence.user, text_field(item, "user"));
     WEIR_TRY(silence.comment, text_field(item, "comment"));
     WEIR_TRY(silence.matches, parse_matches(item));
@@ -189,8 +187,7 @@ void write_withdrawals(const std::vector<alert::Withdrawal>& withdrawals, codec:
 Result<void> parse_withdrawals(const codec::JsonValue& list, std::vector<alert::Withdrawal>& withdrawals) {
   for (const codec::JsonValue& item : list.items) {
     alert::Withdrawal& withdrawal = withdrawals.emplace_back();
-    WEIR_TRY(const uint64_t at, number_field(item, "at"));
-    withdrawal.at_us = static_cast<int64_t>(at);
+    WEIR_TRY(withdrawal.at_us, number_field(item, "at"));
     WEIR_TRY(withdrawal.firing, text_field(item, "firing"));
     WEIR_TRY(withdrawal.matches, parse_matches(item));
   }
@@ -287,8 +284,7 @@ Result<ObjectEntry> parse_entry(const codec::JsonValue& object, uint64_t version
   if (name_of(entry.kind) != kind) entry.unknown_kind = kind;
   WEIR_TRY(entry.sql, text_field(object, "sql"));
   WEIR_TRY(entry.job, number_field(object, "job"));
-  WEIR_TRY(const uint64_t since, number_field(object, "since"));
-  entry.since_us = static_cast<int64_t>(since);
+  WEIR_TRY(entry.since_us, number_field(object, "since"));
   if (object.field("owner") != nullptr) {
     WEIR_TRY(entry.owner, text_field(object, "owner"));
     WEIR_TRY(entry.host, text_field(object, "host"));
@@ -443,8 +439,7 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
   if (objects == nullptr || objects->kind != codec::JsonValue::Kind::kArray)
     return fail(ErrorCode::kMalformedFile, "field \"objects\" is missing or is not an array");
   for (const codec::JsonValue& object : objects->items) {
-    WEIR_TRY(ObjectEntry entry, parse_entry(object, version));
-    file.objects.push_back(std::move(entry));
+    WEIR_TRY(file.objects.emplace_back(), parse_entry(object, version));
   }
   for (const codec::JsonValue& object : member_or_null(json, "saved").items) {
     WEIR_TRY(file.saved.emplace_back(), parse_entry(object, version));

@@ -3,7 +3,6 @@
 
 #include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "weir/auth/access_control.h"
@@ -36,8 +35,5 @@ auth::Principal role_principal(std::string role);
 
 // Whether the user ID stored with an object matches the ID of the current user of the same name.
 bool is_same_user(Uuid stored, std::optional<Uuid> current);
-
-// Quotes `name` as an SQL identifier.
-std::string as_identifier(std::string_view name);
 
 }  // namespace weir::engine

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/system_views.h"
 
 namespace weir::engine {
@@ -267,14 +268,14 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
         pause(owned.objects[i],
               fmt::format("role {0}, the owner of this object or of a view that it reads, does not exist; create it "
                           "with its privileges, or run REASSIGN OWNED BY {0} TO ...",
-                          as_identifier(caller.principal.name)));
+                          sql::print_quoted_name(caller.principal.name)));
       } else if (!user_exists) {
         pause(owned.objects[i],
               fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
                           "... to assign a new owner",
                           caller.principal.text(),
                           current_id ? " (the current user of that name is a different user), or is of another cluster" : "",
-                          as_identifier(caller.principal.name)));
+                          sql::print_quoted_name(caller.principal.name)));
       } else if (!may[i] && !owned.required[i].name.empty()) {
         RequiredPrivilege missing = owned.required[i];
         missing.via_object.clear();

@@ -1,6 +1,6 @@
 #include "weir/engine/failover/catalog_state.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/auth/digest.h"
 #include "weir/codec/json.h"
@@ -190,9 +190,7 @@ Result<ObjectsFile> parse_import_marker(std::string_view text) {
 
 std::string fingerprint(std::string_view text) {
   const Bytes digest = auth::digest(auth::Hash::kSha256, as_bytes(text));
-  std::string digits;
-  for (size_t i = 0; i < sizeof(uint64_t); ++i) digits += fmt::format("{:02x}", static_cast<uint8_t>(digest[i]));
-  return digits;
+  return fmt::format("{:02x}", fmt::join(ByteView(digest).first(sizeof(uint64_t)), ""));
 }
 
 }  // namespace weir::engine

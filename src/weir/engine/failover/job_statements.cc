@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/privileges.h"
@@ -47,11 +47,9 @@ Result<void> check_destination(Failover& failover, const placement::Unit& unit, 
   if (std::ranges::count(scheduler.placement().members, member) > 0) return {};
   if (!scheduler.is_connected())
     return fail(ErrorCode::kUnavailable, "cannot move the job, because the group that assigns jobs is unavailable");
-  std::string members;
-  for (const std::string& name : scheduler.placement().members) members += (members.empty() ? "" : ", ") + name;
   return fail(query_error(SqlState::kUndefinedObject,
                           fmt::format("{} does not exist or is unavailable", member_text(failover, member)),
-                          fmt::format("Jobs can run on {}.", members)));
+                          fmt::format("Jobs can run on {}.", fmt::join(scheduler.placement().members, ", "))));
 }
 
 bool set_preferred_member(const placement::Unit& unit, const std::string& member, CatalogState& catalog) {

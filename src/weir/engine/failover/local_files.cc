@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/loopback.h"
 #include "weir/base/sql_state.h"
@@ -170,11 +170,10 @@ Result<void> explain_failover_limits(const Objects& before, const ChangePlan& pl
     // The options of an object that is only rebuilt were reported when it was created.
     const ObjectEntry* const old = before.entry(change.name);
     if (old != nullptr && old->sql == plan.next.entry(change.name)->sql) continue;
-    std::string required;
-    for (const std::string& one : local_requirements(plan.next, change.name)) required += (required.empty() ? "" : ", ") + one;
+    const std::set<std::string> required = local_requirements(plan.next, change.name);
     if (required.empty()) continue;
-    append_warning(result.warnings,
-                   warning_line(fmt::format("{0} can run on any {1}, so each {1} needs {2}", subject, noun, required)));
+    append_warning(result.warnings, warning_line(fmt::format("{0} can run on any {1}, so each {1} needs {2}", subject, noun,
+                                                             fmt::join(required, ", "))));
   }
   if (pinned.empty()) return {};
   if (const size_t others = pinned.size() - named; others > 0)

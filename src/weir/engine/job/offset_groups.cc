@@ -6,7 +6,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/retention_readers.h"
-#include "weir/client/admin.h"
 #include "weir/engine/table/table_topic.h"
 
 namespace weir::engine {

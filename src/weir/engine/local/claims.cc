@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
 
 namespace weir::engine {
@@ -20,11 +20,6 @@ std::optional<ClaimKey> parse_claim_key(std::string_view key) {
   const auto node = parse_integer<int32_t>(key.substr(0, slash), {.min = 0});
   if (!node) return std::nullopt;
   return ClaimKey{BrokerId(*node), key.substr(slash + 1)};
-}
-
-std::string text_in(const codec::JsonValue& value, std::string_view field) {
-  const codec::JsonValue* const found = value.field(field);
-  return found == nullptr || found->kind != codec::JsonValue::Kind::kText ? "" : found->text;
 }
 
 }  // namespace
@@ -48,8 +43,10 @@ void Claims::apply(Offset offset, std::string_view key, std::optional<std::strin
     return;
   }
   const Result<codec::JsonValue> parsed = codec::parse_json(*value);
-  if (!parsed || text_in(*parsed, "kind").empty()) return;
-  Claim claim{whose->node, {std::string(whose->name), text_in(*parsed, "kind"), text_in(*parsed, "address")}, offset};
+  if (!parsed) return;
+  const std::string kind(codec::string_member(*parsed, "kind"));
+  if (kind.empty()) return;
+  Claim claim{whose->node, {std::string(whose->name), kind, std::string(codec::string_member(*parsed, "address"))}, offset};
   std::map<BrokerId, Claim>& claims = by_name_[claim.object.name];
   const auto before = claims.find(claim.node);
   if (before != claims.end() && before->second.object.kind == claim.object.kind) claim.since = before->second.since;
