@@ -133,6 +133,11 @@ std::string output_text(const DataflowDefinition& dataflow) {
   return text;
 }
 
+std::string_view connector_option_value(const streams::ConnectorOptions& options, std::string_view name) {
+  const auto found = std::ranges::find(options.others, name, &streams::ConnectorOption::name);
+  return found == options.others.end() ? std::string_view() : found->value;
+}
+
 alert::Definition alert_of(const sql::CreateAlert& made) {
   alert::Definition definition{
       .name = made.object->name,

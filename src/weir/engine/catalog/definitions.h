@@ -49,6 +49,8 @@ std::string source_options_text(const streams::SourceDefinition& source);
 std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns);
 
 alert::Definition alert_of(const sql::CreateAlert& made);
+// Empty if the option is not set.
+std::string_view connector_option_value(const streams::ConnectorOptions& options, std::string_view name);
 
 // The sources and dataflows that a list of statements defines. A copy takes constant time.
 class Definitions {

@@ -7,15 +7,6 @@
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
-namespace {
-
-std::string_view sink_option_value(const streams::ConnectorSinkDefinition& connector, std::string_view name) {
-  const auto found = std::ranges::find(connector.options.others, name, &streams::ConnectorOption::name);
-  return found == connector.options.others.end() ? std::string_view() : found->value;
-}
-
-}  // namespace
-
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
   // Another URL may still lead to the same table.
   return target_name_of(old) == target_name_of(next);
@@ -28,8 +19,8 @@ ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefi
   const auto* const sink = std::get_if<streams::SinkDefinition>(&next.definition);
   if (sink == nullptr || sink->writes_dead_letters || !has_same_target(old, next)) return Effect::kNone;
   if (const streams::ConnectorSinkDefinition* const connector = next.connector(); connector != nullptr && rebuilt != nullptr) {
-    const std::string_view existing_rows = sink_option_value(*connector, "existing_rows");
-    const std::string_view if_exists = sink_option_value(*connector, "if_exists");
+    const std::string_view existing_rows = connector_option_value(connector->options, "existing_rows");
+    const std::string_view if_exists = connector_option_value(connector->options, "if_exists");
     if (existing_rows == "delete" || if_exists == "replace") return Effect::kOverwritesRows;
     if (connector->can_resume && old.connector()->can_resume) return Effect::kNone;
     const bool appends =
@@ -46,10 +37,10 @@ std::string target_name_of(const DataflowDefinition& output) {
   if (sink == nullptr) return "";
   if (sink->connector == nullptr) return fmt::format("topic \"{}\"", sink->topic);
   if (!sink->connector->stores_progress()) {
-    const std::string_view url = sink_option_value(*sink->connector, "url");
+    const std::string_view url = connector_option_value(sink->connector->options, "url");
     return fmt::format("URL \"{}\"", url.substr(0, url.find('?')));
   }
-  const std::string_view table = sink_option_value(*sink->connector, "table");
+  const std::string_view table = connector_option_value(sink->connector->options, "table");
   return fmt::format("table \"{}\"", table.empty() ? std::string_view(output.name) : table);
 }
 

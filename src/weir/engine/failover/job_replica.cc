@@ -4,9 +4,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/client/recoveries.h"
 #include "weir/engine/connector/connector_sinks.h"
-#include "weir/engine/failover/group_recoveries.h"
 #include "weir/engine/failover/owner_requests.h"
+#include "weir/engine/topic_names.h"
 
 namespace weir::engine {
 namespace {
@@ -22,6 +23,24 @@ constexpr int64_t kHotStandbyLagMax = 64;  // records
 constexpr int kSuspectTakeovers = 2;
 constexpr int kCrashingTakeovers = 4;
 constexpr Duration kSuspectInterval = 12s;  // longer than the time after which a takeover counts as successful
+
+// A process of `weir sql run --group` has no broker that passes it the recoveries, so it reads them. Makes the promotions that
+// have brought the catalog of the group known to the context. Does nothing on a node, without a group, or if the cluster does not
+// reveal its recoveries. Errors: the cluster is unreachable.
+Task<Result<void>> read_group_recoveries(EngineContext* context, client::Patience patience) {
+  if (context->options.membership || context->options.group.empty()) co_return Result<void>();
+  Result<Recoveries> known = co_await client::read_recoveries(context->cluster, patience);
+  if (!known && (client::is_transport_failure(known.error().code()) || patience.stop.stop_requested()))
+    co_return fail(known.error());
+  if (!known) co_return Result<void>();
+  const std::string catalog = TopicNames(context->options.group).catalog();
+  std::erase_if(*known, [&](const Recovery& one) {
+    return one.mirror.empty() || std::ranges::count(one.topics, catalog, &TopicFork::name) == 0;
+  });
+  for (Recovery& one : *known) one.has_sql_state = true;
+  if (!known->empty()) context->connectors.set_recoveries(std::move(*known));
+  co_return Result<void>();
+}
 
 bool is_incompatible_state(ErrorCode code) {
   return code == ErrorCode::kInvalidArgument || code == ErrorCode::kUnsupportedFeature;

@@ -26,11 +26,6 @@ constexpr size_t kPinnedNamesShownMax = 10;
 
 std::string sink_member_property(std::string_view name) { return "sink member " + std::string(name); }
 
-std::string_view connector_option_value(const streams::ConnectorOptions& options, std::string_view name) {
-  const auto found = std::ranges::find(options.others, name, &streams::ConnectorOption::name);
-  return found == options.others.end() ? std::string_view() : found->value;
-}
-
 // Null unless the object is valid and has a connector.
 const streams::ConnectorOptions* connector_options_of(const Objects& objects, std::string_view name) {
   const DataflowDefinition* const dataflow = objects.dataflow(name);

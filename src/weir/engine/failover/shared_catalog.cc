@@ -110,12 +110,11 @@ void SharedCatalog::set_failure(Error failure) {
 }
 
 void SharedCatalog::report_loss() {
-  const Result<void> lost =
-      fail(SqlState::kObjectNotInPrerequisiteState,
-           fmt::format("the SQL catalog in topic {} was lost, so objects cannot be changed; jobs continue to run. To restore it "
-                       "from the copy of a node that was running at the time, run RESTORE CATALOG there",
-                       names_.catalog()));
-  set_failure(lost.error());
+  set_failure(
+      Error(SqlState::kObjectNotInPrerequisiteState,
+            fmt::format("the SQL catalog in topic {} was lost, so objects cannot be changed; jobs continue to run. To restore it "
+                        "from the copy of a node that was running at the time, run RESTORE CATALOG there",
+                        names_.catalog())));
 }
 
 // Job numbers must never be reused, so a new catalog cannot begin beside the jobs of a lost one.

@@ -5,11 +5,54 @@
 #include <fmt/format.h>
 
 #include "weir/engine/query/query_results.h"
-#include "weir/engine/query/read_select.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query_snapshots.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/sql/planner/columns.h"
 
 namespace weir::engine {
+namespace {
+
+// Turns a read of the HTTP API into an ad hoc query. Rows that are equal in the requested order are sorted by the view's key, or
+// by all columns if it has none. Without an order, the limit selects arbitrary rows of a spilled view, whose lowest keys only a
+// scan can find. Errors: kInvalidArgument for an unknown column or a value of the wrong type.
+Result<sql::SelectRows> select_rows_of(const streams::View& view, const Engine::ReadQuery& query) {
+  const streams::ViewLayout layout = view.layout();
+  const columnar::Schema& schema = *layout.schema;
+  sql::SelectRows select{.plan = sql::leaf(streams::PlanNode::Kind::kView, query.view, layout.schema),
+                         .names = sql::names_of_fields(schema),
+                         .is_ordered = !query.order.empty() || view.row_table().spilled_bytes() == 0,
+                         .limit = query.limit};
+  const auto column_named = [&](const std::string& name) -> Result<size_t> {
+    if (const std::optional<size_t> column = schema.find(name)) return *column;
+    return fail(ErrorCode::kInvalidArgument, fmt::format("view \"{}\" has no column \"{}\"; available columns: {}", query.view,
+                                                         name, fmt::join(select.names, ", ")));
+  };
+  if (query.equals.size() > sql::kConditionsMax) return fail(ErrorCode::kInvalidArgument, "too many filters");
+  std::vector<columnar::ExpressionPtr> conditions;
+  for (const auto& [name, text] : query.equals) {
+    WEIR_TRY(const size_t column, column_named(name));
+    const Result<columnar::ExpressionPtr> value =
+        columnar::make_cast(columnar::make_literal({columnar::Type{}, text}), schema.fields[column].type);
+    if (!value) return fail(value.error().within(name));
+    WEIR_TRY(conditions.emplace_back(), columnar::make_call("=", {sql::column_of(schema, column), *value}));
+  }
+  if (!conditions.empty()) select.plan = sql::filtered(select.plan, conditions);
+
+  const auto sort_by = [&](size_t column, bool is_descending) {
+    if (std::ranges::find(select.order, column, &sql::SelectRows::Order::column) == select.order.end())
+      select.order.push_back({column, {is_descending, is_descending}});
+  };
+  for (const auto& [name, is_descending] : query.order) {
+    WEIR_TRY(const size_t column, column_named(name));
+    sort_by(column, is_descending);
+  }
+  for (const size_t column : layout.key) sort_by(column, false);
+  for (size_t column = 0; layout.key.empty() && column < schema.fields.size(); ++column) sort_by(column, false);
+  return select;
+}
+
+}  // namespace
 
 Result<ViewReads::PinnedRead> ViewReads::pin_for_read(const Engine::ReadQuery& query, const sql::Catalog& catalog) const {
   const sql::ObjectPtr object = catalog.find(query.view);
