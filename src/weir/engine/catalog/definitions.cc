@@ -27,14 +27,11 @@ namespace {
 
 using streams::PlanNode;
 
-void collect_leaves(const PlanNode& plan, PlanNode::Kind kind, std::set<std::string>& names) {
-  if (plan.kind == kind && !plan.name.empty()) names.insert(plan.name);
-  for (const streams::PlanPtr& input : plan.inputs) collect_leaves(*input, kind, names);
-}
-
 std::set<std::string> leaves_of(const PlanNode& plan, PlanNode::Kind kind) {
   std::set<std::string> names;
-  collect_leaves(plan, kind, names);
+  visit_steps_once(plan, [&](const PlanNode& step) {
+    if (step.kind == kind && !step.name.empty()) names.insert(step.name);
+  });
   return names;
 }
 
@@ -285,6 +282,17 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
                                                 : sql::system_view_definition(followed)));
   }
   return made;
+}
+
+void visit_steps_once(const PlanNode& plan, FunctionRef<void(const PlanNode&)> visit) {
+  std::set<const PlanNode*> seen;
+  for (std::vector<const PlanNode*> open{&plan}; !open.empty();) {
+    const PlanNode* const step = open.back();
+    open.pop_back();
+    if (!seen.insert(step).second) continue;
+    visit(*step);
+    for (const streams::PlanPtr& input : step->inputs) open.push_back(input.get());
+  }
 }
 
 const streams::PlanProperties* assumed_properties(const PlanNode& plan, std::string_view view) {

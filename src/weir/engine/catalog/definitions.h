@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "weir/alert/definition.h"
+#include "weir/base/function_ref.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/late/late_spec.h"
 #include "weir/streams/plan.h"
@@ -81,6 +82,8 @@ class Definitions {
   bool may_have_late_topics_ = false;
 };
 
+// Visits each step of the plan, even a shared one, once.
+void visit_steps_once(const streams::PlanNode& plan, FunctionRef<void(const streams::PlanNode&)> visit);
 // The properties of `view` by which the methods of `plan` were chosen; null if no method reads the view.
 const streams::PlanProperties* assumed_properties(const streams::PlanNode& plan, std::string_view view);
 // Whether `plan` assumes that `view` is append-only or in time order. The difference between two versions of a view is neither.

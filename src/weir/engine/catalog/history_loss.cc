@@ -19,17 +19,6 @@ struct ComparedDataflow {
   const StateHistory* history;  // null if it starts without state
 };
 
-void visit_steps_once(const PlanNode& plan, FunctionRef<void(const PlanNode&)> visit) {
-  std::set<const PlanNode*> seen;
-  for (std::vector<const PlanNode*> open{&plan}; !open.empty();) {
-    const PlanNode* const step = open.back();
-    open.pop_back();
-    if (!seen.insert(step).second) continue;
-    visit(*step);
-    for (const streams::PlanPtr& input : step->inputs) open.push_back(input.get());
-  }
-}
-
 Names leaves_below_temporal_joins(const PlanNode& plan, streams::TemporalMatch::Kind kind, LookupSide side) {
   Names names;
   visit_steps_once(plan, [&](const PlanNode& join) {

@@ -105,6 +105,19 @@ Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& 
 // The objects that `recipe.statements` define, as far as they are valid.
 sql::Catalog catalog_of(const PlanRecipe& recipe);
 
+// Visits the object `name` and those that it reads directly or indirectly, each once, depth first.
+template <typename Visit>
+void visit_upstream_objects(const sql::Catalog& catalog, std::string_view name, const Visit& visit) {
+  std::set<std::string_view> seen;
+  for (std::vector<std::string_view> open{name}; !open.empty();) {
+    const sql::ObjectPtr object = catalog.find(open.back());
+    open.pop_back();
+    if (object == nullptr || !seen.insert(object->name).second) continue;
+    open.insert(open.end(), object->reads.begin(), object->reads.end());
+    visit(*object);
+  }
+}
+
 // Whether `entry`, which may be null, is a source with a connector. Its statement need not be valid.
 bool has_source_connector(const ObjectEntry* entry);
 

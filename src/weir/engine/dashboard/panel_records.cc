@@ -41,11 +41,6 @@ std::vector<std::string> with_all_inputs(std::vector<std::string> names, const s
   return names;
 }
 
-void add_scanned_sources(const streams::PlanNode& plan, std::set<std::string>& names) {
-  if (plan.kind == streams::PlanNode::Kind::kSource) names.insert(plan.name);
-  for (const streams::PlanPtr& input : plan.inputs) add_scanned_sources(*input, names);
-}
-
 // The columns of `source` that the panel and its views decode.
 std::vector<size_t> columns_of_panel(const streams::SourceDefinition& source, const sql::Prepared& panel,
                                      const sql::Catalog& catalog) {
@@ -165,8 +160,10 @@ Task<Result<PanelRecords::Found>> PanelRecords::find(const sql::SelectedRow* row
   // The list has all columns, so it may have skipped records that the panel counts.
   PreparedQueries narrow = queries_;
   std::set<std::string> sources;
-  for (const sql::Prepared& statement : narrow.statements)
-    add_scanned_sources(*std::get<sql::SelectRows>(statement.what).plan, sources);
+  const auto add_source = [&](const streams::PlanNode& step) {
+    if (step.kind == streams::PlanNode::Kind::kSource) sources.insert(step.name);
+  };
+  for (const sql::Prepared& one : narrow.statements) visit_steps_once(*std::get<sql::SelectRows>(one.what).plan, add_source);
   if (std::ranges::any_of(sources, [](const std::string& name) { return sql::parse_leaf_name(name).as_of_us.has_value(); }))
     co_return found;
   for (const streams::SourceDefinition& topic : narrow.topics) sources.erase(topic.name);

@@ -25,11 +25,6 @@ uint64_t subscription_backlog_max(const QueryControl& control) {
   return std::min(Subscription::kBacklogBytesMax, control.bytes_max() / 2);
 }
 
-void add_leaf_names(const streams::PlanNode& plan, std::set<std::string>& names) {
-  if (!plan.name.empty()) names.insert(plan.name);
-  for (const streams::PlanPtr& input : plan.inputs) add_leaf_names(*input, names);
-}
-
 }  // namespace
 
 Subscription::Input::Input(Subscription& subscription, const ObjectEntry& entry)
@@ -117,7 +112,9 @@ Task<Result<void>> Subscription::start() {
   const streams::PlanNode& plan = *statement().plan;
   QueryJob::Definition definition{statement(), queries_.text, control_.workers()};
   std::set<std::string> names;
-  add_leaf_names(plan, names);
+  visit_steps_once(plan, [&](const streams::PlanNode& step) {
+    if (!step.name.empty()) names.insert(step.name);
+  });
   const std::vector<std::string> relations(names.begin(), names.end());
   WEIR_CO_CHECK(co_await wait_for_own_writes(&context_, deployment_, queries_.request.get(), &relations, &control_));
   std::vector<std::string> views;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -44,16 +43,11 @@ std::string awaited_source_text(const SourceTime& time) {
                      columnar::iso_text(alert::floor_tick(time.watermark)));
 }
 
-// Whether one of these objects, or one that they read, matches.
-bool any_upstream_object(const sql::Catalog& catalog, std::vector<std::string> names, bool (*matches)(const sql::Object&)) {
-  for (std::set<std::string> seen; !names.empty();) {
-    const sql::ObjectPtr object = catalog.find(names.back());
-    names.pop_back();
-    if (object == nullptr || !seen.insert(object->name).second) continue;
-    if (matches(*object)) return true;
-    names.insert(names.end(), object->reads.begin(), object->reads.end());
-  }
-  return false;
+// Whether the object, or one that it reads, matches.
+bool any_upstream_object(const sql::Catalog& catalog, std::string_view name, bool (*matches)(const sql::Object&)) {
+  bool is_found = false;
+  visit_upstream_objects(catalog, name, [&](const sql::Object& object) { is_found = is_found || matches(object); });
+  return is_found;
 }
 
 bool has_final_windows(const sql::Object& object) { return object.state_options.emits_on_window_close; }
@@ -73,12 +67,12 @@ std::optional<streams::TimestampUs> input_due(const Objects& objects, const std:
   const streams::TimestampUs due = status.alert.waits_until;  // without waiting rows, the next timer of its plan
   if (status.alert.waiting_rows > 0) return due;
   const DataflowDefinition* const dataflow = objects.dataflow(alert);
-  if (dataflow == nullptr || !any_upstream_object(objects.catalog, {alert}, has_final_windows)) return std::nullopt;
-  if (due != 0 && !any_upstream_object(objects.catalog, {alert}, has_expiry_timers)) return due;
-  std::vector<std::string> views;
-  views.reserve(dataflow->views.size());
-  for (const streams::ViewLayout& view : dataflow->views) views.push_back(view.name);
-  if (due == 0 && !any_upstream_object(objects.catalog, std::move(views), has_final_windows)) return std::nullopt;
+  if (dataflow == nullptr || !any_upstream_object(objects.catalog, alert, has_final_windows)) return std::nullopt;
+  if (due != 0 && !any_upstream_object(objects.catalog, alert, has_expiry_timers)) return due;
+  const auto has_windows = [&](const streams::ViewLayout& view) {
+    return any_upstream_object(objects.catalog, view.name, has_final_windows);
+  };
+  if (due == 0 && std::ranges::none_of(dataflow->views, has_windows)) return std::nullopt;
   // The windows are not known here, but an active partition keeps all those after its watermark open.
   if (std::ranges::all_of(status.sources, &SourceTime::is_idle)) return std::nullopt;
   return 0;

@@ -43,15 +43,10 @@ std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const D
                                                                          std::string_view name) {
   std::vector<std::pair<std::string, connect::Status>> inputs;
   if (!deployment.objects().has_connector_sources) return inputs;
-  std::set<std::string_view> seen;
-  for (std::vector<std::string_view> open{name}; !open.empty();) {
-    const sql::ObjectPtr object = deployment.objects().catalog.find(open.back());
-    open.pop_back();
-    if (object == nullptr || !seen.insert(object->name).second) continue;
-    open.insert(open.end(), object->reads.begin(), object->reads.end());
-    if (std::optional<connect::Status> found = deployment.source_status(object->name))
-      inputs.emplace_back(object->name, std::move(*found));
-  }
+  visit_upstream_objects(deployment.objects().catalog, name, [&](const sql::Object& object) {
+    if (std::optional<connect::Status> found = deployment.source_status(object.name))
+      inputs.emplace_back(object.name, std::move(*found));
+  });
   return inputs;
 }
 
@@ -59,46 +54,33 @@ std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const D
 void add_topic_condition_warnings(const Objects& objects, const streams::TopicReaders& readers, WarningSubject& subject) {
   if (readers.conditions().empty()) return;
   std::set<std::string> topics;
-  std::set<std::string_view> seen;
-  for (std::vector<std::string_view> open{subject.name}; !open.empty();) {
-    const sql::ObjectPtr object = objects.catalog.find(open.back());
-    open.pop_back();
-    if (object == nullptr || !seen.insert(object->name).second) continue;
-    open.insert(open.end(), object->reads.begin(), object->reads.end());
-    if (object->kind != sql::ObjectKind::kSink) topics.insert(object->topic);
-    for (const auto& direct : object->topics) topics.insert(direct->topic);
-  }
+  visit_upstream_objects(objects.catalog, subject.name, [&](const sql::Object& object) {
+    if (object.kind != sql::ObjectKind::kSink) topics.insert(object.topic);
+    for (const auto& direct : object.topics) topics.insert(direct->topic);
+  });
   for (const std::string& topic : topics) {
     for (const streams::InputWarning& warning : readers.warnings_of(topic)) subject.status.input_warnings.push_back(warning);
   }
 }
 
 // Whether the plan has a pattern, or a join by event time.
-bool has_step_in_time_order(const streams::PlanNode* plan) {
-  std::set<const streams::PlanNode*> seen;
-  for (std::vector<const streams::PlanNode*> open{plan}; !open.empty();) {
-    const streams::PlanNode* const step = open.back();
-    open.pop_back();
-    if (step == nullptr || !seen.insert(step).second) continue;
-    if (step->pattern != nullptr || (step->temporal && step->temporal->left_time != nullptr)) return true;
-    for (const streams::PlanPtr& input : step->inputs) open.push_back(input.get());
-  }
-  return false;
+bool has_step_in_time_order(const streams::PlanNode& plan) {
+  bool is_found = false;
+  visit_steps_once(plan, [&](const streams::PlanNode& step) {
+    if (step.pattern != nullptr || (step.temporal && step.temporal->left_time != nullptr)) is_found = true;
+  });
+  return is_found;
 }
 
 // Whether the rows of the object, or of a view below it, appear or expire with the watermark.
 bool waits_for_watermark(const sql::Catalog& catalog, std::string_view name) {
-  std::set<std::string_view> seen;
-  for (std::vector<std::string_view> open{name}; !open.empty();) {
-    const sql::ObjectPtr object = catalog.find(open.back());
-    open.pop_back();
-    if (object == nullptr || !seen.insert(object->name).second) continue;
-    if (object->kind == sql::ObjectKind::kAlert || object->state_options.ttl_us || object->state_options.emits_on_window_close)
-      return true;
-    if (has_step_in_time_order(object->logical_plan.get())) return true;
-    open.insert(open.end(), object->reads.begin(), object->reads.end());
-  }
-  return false;
+  bool waits = false;
+  visit_upstream_objects(catalog, name, [&](const sql::Object& object) {
+    waits = waits || object.kind == sql::ObjectKind::kAlert || object.state_options.ttl_us ||
+            object.state_options.emits_on_window_close ||
+            (object.logical_plan != nullptr && has_step_in_time_order(*object.logical_plan));
+  });
+  return waits;
 }
 
 // `producer_delay` is how much longer idle partitions count as active after the failure of a broker.
