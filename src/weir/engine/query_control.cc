@@ -7,7 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/query_pool.h"
+#include "weir/engine/context.h"
 #include "weir/streams/worker_slice.h"
 
 namespace weir::engine {
@@ -27,6 +27,14 @@ QueryControl::QueryControl(runtime::Environment& env, streams::MemoryLimits limi
       on_stop_(on_stop),
       account_(limits, {Activity::Kind::kStatement, text}, [this] { cancel(); }),
       read_ahead_({.account_max = 0, .budget = limits.budget}, {Activity::Kind::kStatement, text}, [this] { cancel(); }) {}
+
+QueryControl::QueryControl(EngineContext& context, std::string_view text, const auth::Caller& caller,
+                           const runtime::StopToken& stop, Callback<> on_stop)
+    : QueryControl(context.env, {context.options.memory_max, &context.budget}, text, on_stop) {
+  set_pool(context.query_pool, caller);
+  cancel_on(stop);
+  cancel_on(context.stop.token());
+}
 
 void QueryControl::cancel() {
   if (stop_.stop_requested()) return;

@@ -27,12 +27,16 @@
 
 namespace weir::engine {
 
+struct EngineContext;
 class QueryPool;
 
 class QueryControl {
  public:
   // `text` outlives this object. `on_stop` is called once, possibly in the middle of a step.
   QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop = {});
+  // With the engine's limits and pool. The query is canceled by `stop`, and when the engine stops.
+  QueryControl(EngineContext& context, std::string_view text, const auth::Caller& caller, const runtime::StopToken& stop,
+               Callback<> on_stop = {});
 
   // Without a pool, slices run on the shard.
   void set_pool(QueryPool& pool, const auth::Caller& caller);

@@ -40,10 +40,7 @@ Task<void> forecast_starts(StartForecast parts, const std::vector<DataflowDefini
   const Duration time_max = parts.is_dry_run ? kDryRunForecastTimeMax : kForecastTimeMax;
   const MonoTime deadline = context.env.executor.now() + time_max;
   for (const DataflowDefinition& dataflow : *alerts) {
-    QueryControl control(context.env, {context.options.memory_max, &context.budget}, "CREATE ALERT");
-    control.set_pool(context.query_pool, parts.request->caller);
-    control.cancel_on(parts.request->stop.token());
-    control.cancel_on(context.stop.token());
+    QueryControl control(context, "CREATE ALERT", parts.request->caller, parts.request->stop.token());
     if (context.env.executor.now() >= deadline) control.cancel();
     runtime::TaskGroup timer(context.env.executor);
     timer.spawn(&cancel_forecast_at, &context.env.executor, deadline, &control);

@@ -19,10 +19,11 @@ constexpr size_t kCopiedKeyOverheadBytes = 80;  // a node of std::set
 class RowCopier {
  public:
   RowCopier(EngineContext& context, QueryService& queries, const sql::CreateSource& altered, const ExecuteOptions& options)
-      : context_(context), queries_(queries), altered_(altered), writes_(!options.dry_run) {
-    control_.cancel_on(options.request->stop.token());
-    control_.cancel_on(context.stop.token());
-    control_.set_pool(context.query_pool, internal_caller());
+      : context_(context),
+        queries_(queries),
+        altered_(altered),
+        writes_(!options.dry_run),
+        control_(context, "ALTER TABLE", internal_caller(), options.request->stop.token()) {
     // The rows have their IDs already.
     auto table = std::make_shared<sql::Object>(*altered.object);
     auto constraints = std::make_shared<sql::TableConstraints>(*table->table);
@@ -121,7 +122,7 @@ class RowCopier {
   const bool writes_;
   const sql::Object& table_ = *altered_.object;
   const std::vector<columnar::Field>& old_fields_ = altered_.alteration->before->plan->schema->fields;
-  QueryControl control_{context_.env, {context_.options.memory_max, &context_.budget}, "ALTER TABLE"};
+  QueryControl control_;
   sql::InsertRows insert_;
   TableEncoding encoding_;
   std::set<std::string> keys_;

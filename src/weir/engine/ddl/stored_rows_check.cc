@@ -24,10 +24,7 @@ Result<std::vector<sql::Prepared>> StoredRowsCheck::prepare(const std::string& f
 
 Task<Result<bool>> StoredRowsCheck::exists(std::string from, Tombstones tombstones) {
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, prepare(from));
-  QueryControl control(context_.env, {context_.options.memory_max, &context_.budget}, from);
-  control.set_pool(context_.query_pool, request_.caller);
-  control.cancel_on(request_.stop.token());
-  control.cancel_on(context_.stop.token());
+  QueryControl control(context_, from, request_.caller, request_.stop.token());
   QueryRun query(context_.env, std::get<sql::SelectRows>(prepared.back().what), control, {.prefers_log_order = false});
   std::vector<streams::SourceDefinition> sources;
   for (const sql::Prepared& one : prepared) {

@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
+#include "weir/engine/query/result_columns.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/json_key_scope.h"
 
@@ -30,16 +31,12 @@ size_t heap_bytes_of_key(const std::string& key) { return key.capacity() > std::
 }  // namespace
 
 QueryRows::QueryRows(const sql::SelectRows& statement, size_t log_order_bytes_max)
-    : order_(statement.is_ordered || log_order_bytes_max > 0 ? statement.order : std::vector<sql::SelectRows::Order>()),
+    : output_schema_(std::make_shared<const columnar::Schema>(select_columns(statement))),
+      order_(statement.is_ordered || log_order_bytes_max > 0 ? statement.order : std::vector<sql::SelectRows::Order>()),
       is_ordered_(statement.is_ordered),
       log_order_bytes_max_(log_order_bytes_max),
       remaining_limit_(statement.limit),
-      remaining_offset_(statement.offset) {
-  columnar::Schema schema;
-  for (size_t i = 0; i < statement.names.size(); ++i)
-    schema.fields.push_back({statement.names[i], statement.plan->schema->fields[i].type});
-  output_schema_ = std::make_shared<const columnar::Schema>(std::move(schema));
-}
+      remaining_offset_(statement.offset) {}
 
 bool QueryRows::is_limit_reached() const {
   if (!remaining_limit_) return false;

@@ -209,10 +209,7 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Pre
 }
 
 Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const PreparedQueries* queries, runtime::StopToken cancel) {
-  QueryControl control(context_.env, limits(), queries->text);
-  control.set_pool(context_.query_pool, queries->caller);
-  control.cancel_on(cancel);
-  control.cancel_on(context_.stop.token());
+  QueryControl control(context_, queries->text, queries->caller, cancel);
   std::vector<StatementResult> results;
   for (const sql::Prepared& prepared : queries->statements) {
     WEIR_CO_CHECK(control.check());

@@ -52,7 +52,7 @@ class QueryService final : private SelectRunner {
                                               RequestPtr request);
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
                                         RequestPtr request);
-  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized = false);
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
@@ -94,7 +94,6 @@ class QueryService final : private SelectRunner {
   Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
                                         QueryControl* control);
-  streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `statement`, which is one of `queries`.
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                          QueryControl* control);
@@ -109,7 +108,6 @@ class QueryService final : private SelectRunner {
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   static Task<void> run_subscription(Subscription* subscription, runtime::FairSemaphore::Permit job);
-  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized);
 
   EngineContext& context_;
   const ObjectStore& store_;

@@ -18,8 +18,6 @@ Task<void> QueryService::run_subscription(Subscription* subscription, runtime::F
   job.reset();
 }
 
-Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
-
 Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait, bool is_authorized) {
   const auto found = cursors_.find(id);
   if (found == cursors_.end())
@@ -80,7 +78,8 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
     cursors_.emplace(id, OpenCursor{subscription, std::move(place)});
     tasks_.spawn(&QueryService::run_subscription, subscription.get(), std::move(job));
   } else {
-    const auto cursor = std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order);
+    const streams::MemoryLimits limits{context_.options.memory_max, &context_.budget};
+    const auto cursor = std::make_shared<Cursor>(context_.env, std::move(queries), limits, prefers_log_order);
     cursor->control().set_pool(context_.query_pool, caller);
     cursors_.emplace(id, OpenCursor{cursor, std::move(place)});
     tasks_.spawn(&QueryService::run_cursor, this, cursor.get());

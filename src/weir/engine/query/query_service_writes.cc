@@ -48,10 +48,7 @@ Task<Result<std::optional<StatementResult>>> QueryService::execute_planned_write
   if (privileges_.version(plan.request->caller) != plan.version) co_return std::nullopt;
   request->caller = plan.request->caller;
   const PreparedQueries queries{.statements = {}, .topics = {}, .caller = request->caller, .request = request};
-  QueryControl control(context_.env, limits(), sql);
-  control.set_pool(context_.query_pool, queries.caller);
-  control.cancel_on(request->stop.token());
-  control.cancel_on(context_.stop.token());
+  QueryControl control(context_, sql, queries.caller, request->stop.token());
   Result<std::optional<StatementResult>> result = co_await writer_.write_planned(planned.get(), &queries, &control);
   // The table was altered while the statement waited, and no row was written.
   if (!result && result.error().sql_state() == SqlState::kUndefinedTable) co_return std::nullopt;

@@ -67,10 +67,7 @@ Subscription::Subscription(EngineContext& context, const ObjectStore& store, Pri
       queries_(std::move(queries)),
       columns_(subscription_columns(*statement().schema)),
       dependencies_(queries_.statements.front().reads, store.objects().catalog),
-      control_(context.env, {context.options.memory_max, &context.budget}, queries_.text, [this] { changed_.notify_all(); }) {
-  control_.set_pool(context.query_pool, queries_.caller);
-  control_.cancel_on(queries_.request->stop.token());
-  control_.cancel_on(context_.stop.token());
+      control_(context, queries_.text, queries_.caller, queries_.request->stop.token(), [this] { changed_.notify_all(); }) {
   if (!needs_job()) access_ = sql::plan_access({.plan = statement().plan});
 }
 
