@@ -328,10 +328,8 @@ columnar::Schema access_columns(const sql::AccessChange& show) {
 
 ViewRows access_rows(const sql::AccessChange& show, const Acls& acls) {
   ViewRows rows{.schema = access_columns(show), .key = {}, .rows = {}, .frontier = {}};
-  for (SampledRow& row : show.action == AccessAction::kShowRoles ? role_rows(acls) : grant_rows(acls)) {
-    std::vector<columnar::Value>& values = rows.rows.emplace_back();
-    for (SampledRow::Cell& cell : row.cells) values.push_back({rows.schema.fields[values.size()].type, std::move(cell)});
-  }
+  for (SampledRow& row : show.action == AccessAction::kShowRoles ? role_rows(acls) : grant_rows(acls))
+    add_listed_row(std::move(row), rows);
   return rows;
 }
 

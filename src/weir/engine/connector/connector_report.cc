@@ -45,21 +45,11 @@ columnar::Schema connector_columns() {
            {"last_error_at", {columnar::TypeKind::kTimestamptz}}}};
 }
 
-std::vector<columnar::Value> connector_row(const std::string& name, const std::string& kind, const connect::Status& status) {
-  constexpr int64_t kUsPerMs = 1000;
-  const columnar::Schema columns = connector_columns();
-  std::vector<columnar::Value> row;
-  const auto next = [&]() -> columnar::Value& { return row.emplace_back(columnar::Value{columns.fields[row.size()].type, {}}); };
-  for (const std::string& text : {name, kind, status.connector, std::string(name_of(status.state))}) next().datum = text;
-  for (const int64_t number : {status.lag_ms, status.lag_bytes, status.lag_records, static_cast<int64_t>(status.records),
-                               static_cast<int64_t>(status.dead_letters)}) {
-    columnar::Value& value = next();
-    if (number >= 0) value.datum = number;
-  }
-  columnar::Value& error = next();
-  if (!status.last_error.empty()) error.datum = warning_line(status.last_error);
-  columnar::Value& time = next();
-  if (status.last_error_ms > 0) time.datum = status.last_error_ms * kUsPerMs;
+SampledRow connector_row(const std::string& name, const std::string& kind, const connect::Status& status) {
+  SampledRow row{.cells = {name, kind, status.connector}};
+  row.text(name_of(status.state)).integer(status.lag_ms).integer(status.lag_bytes).integer(status.lag_records);
+  row.integer(static_cast<int64_t>(status.records)).integer(static_cast<int64_t>(status.dead_letters));
+  row.text(warning_line(status.last_error)).time(status.last_error_ms > 0 ? status.last_error_ms * 1000 : streams::kNoTime);
   return row;
 }
 

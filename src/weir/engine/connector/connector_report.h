@@ -4,11 +4,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "weir/columnar/batch.h"
 #include "weir/columnar/value.h"
 #include "weir/connect/status.h"
+#include "weir/engine/system/sample.h"
 
 namespace weir::engine {
 
@@ -18,6 +18,6 @@ class DeploymentStatus;
 std::optional<connect::Status> connector_status(const DeploymentStatus& deployment, std::string_view name);
 
 columnar::Schema connector_columns();
-std::vector<columnar::Value> connector_row(const std::string& name, const std::string& kind, const connect::Status& status);
+SampledRow connector_row(const std::string& name, const std::string& kind, const connect::Status& status);
 
 }  // namespace weir::engine

@@ -7,6 +7,7 @@
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/columnar/expression/expression.h"
+#include "weir/engine/system/sample.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::engine {
@@ -31,11 +32,7 @@ Task<void> send_test_message(alert::Sender* sender, alert::Message message, aler
 // Stores the messages and their outcomes in `firing`, and returns them as rows.
 ViewRows record_test_outcomes(std::vector<alert::Draft> drafts, const std::vector<alert::SendOutcome>& outcomes,
                               bool has_mail_server, alert::Firing& firing) {
-  using enum columnar::TypeKind;
   ViewRows result{.schema = alert_test_columns(), .key = {}, .rows = {}, .frontier = {}};
-  const auto text = [](const std::string& value) {
-    return value.empty() ? columnar::Value{{kText}, {}} : columnar::Value{{kText}, value};
-  };
   for (size_t i = 0; i < drafts.size(); ++i) {
     alert::Message& message = firing.messages.emplace_back(std::move(drafts[i].message));
     message.headers.clear();
@@ -46,9 +43,10 @@ ViewRows record_test_outcomes(std::vector<alert::Draft> drafts, const std::vecto
       firing.state = alert::Firing::State::kFailed;
       firing.last_error = detail;
     }
-    result.rows.push_back({text(message.is_email ? "email" : "webhook"), text(message.to), text(is_sent ? "sent" : "failed"),
-                           text(detail), columnar::Value{{kBigint}, int64_t{outcomes[i].elapsed / 1ms}}, text(message.subject),
-                           text(message.body), text(message.html)});
+    SampledRow row;
+    row.text(message.is_email ? "email" : "webhook").text(message.to).text(is_sent ? "sent" : "failed").text(detail);
+    row.integer(outcomes[i].elapsed / 1ms).text(message.subject).text(message.body).text(message.html);
+    add_listed_row(std::move(row), result);
   }
   return result;
 }

@@ -17,11 +17,6 @@ namespace {
 using alert::Firing;
 using streams::SourceTime;
 
-void add_listed_cells(SampledRow row, ViewRows& rows) {
-  std::vector<columnar::Value>& values = rows.rows.emplace_back();
-  for (size_t i = 0; i < row.cells.size(); ++i) values.push_back({rows.schema.fields[i].type, std::move(row.cells[i])});
-}
-
 // An alert follows the slowest active source, or the newest one if all are idle. Null if every source has reached `due`.
 const SourceTime* awaited_source(const std::vector<SourceTime>& sources, streams::TimestampUs due) {
   const SourceTime* active = nullptr;
@@ -87,7 +82,7 @@ columnar::Schema watermark_columns() {
 }
 
 void add_watermark_rows(const std::string& name, const streams::JobStatus& status, ViewRows& rows) {
-  for (const SourceTime& time : status.sources) add_listed_cells(watermark_row(name, time), rows);
+  for (const SourceTime& time : status.sources) add_listed_row(watermark_row(name, time), rows);
 }
 
 void explain_wait(Firing& firing, const streams::JobStatus& status, bool shows_sources) {
@@ -152,7 +147,7 @@ void add_waiting_firing_row(const Firing& firing, ViewRows& rows) {
   SampledRow row;
   row.text(firing.alert).text(is_input ? "" : fmt::format("{:016x}", firing.id)).text(is_input ? "" : json.end_object().take());
   row.time(firing.due == 0 ? streams::kNoTime : firing.due).text(firing.wait.source).integer(firing.wait.partition);
-  add_listed_cells(row.text(firing.wait.reason), rows);
+  add_listed_row(row.text(firing.wait.reason), rows);
 }
 
 }  // namespace weir::engine

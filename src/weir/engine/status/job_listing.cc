@@ -129,10 +129,7 @@ columnar::Schema job_columns() {
 
 ViewRows job_rows(const JobSummaries& summaries) {
   ViewRows found{.schema = job_columns(), .key = {}, .rows = {}, .frontier = {}, .warnings = summaries.warnings};
-  for (SampledRow& sampled : sample_jobs(summaries).rows) {
-    std::vector<columnar::Value>& row = found.rows.emplace_back();
-    for (SampledRow::Cell& cell : sampled.cells) row.push_back({found.schema.fields[row.size()].type, std::move(cell)});
-  }
+  for (SampledRow& row : sample_jobs(summaries).rows) add_listed_row(std::move(row), found);
   return found;
 }
 

@@ -63,7 +63,7 @@ Task<Result<StatementResult>> ShowStatements::show_connectors(const auth::Caller
     std::optional<connect::Status> status = connector_status(*deployment_, name);
     if (!status || (visible && !visible->describable.contains(name))) continue;
     if (visible && !visible->can_see_dependencies(*object, catalog)) status->last_error.clear();
-    rows.rows.push_back(connector_row(name, std::string(sql::name_of(object->kind)), *status));
+    add_listed_row(connector_row(name, std::string(sql::name_of(object->kind)), *status), rows);
     const bool omits_rows = object->kind == sql::ObjectKind::kSink && !deployment_->status(name).issues.empty();
     if (omits_rows || !status->warnings.empty()) subjects.push_back(warnings_.subject(name));
   }

@@ -39,8 +39,7 @@ ViewRows warning_rows(std::vector<Warning> warnings) {
     row.text(origin.details).text(origin.remedy).boolean(origin.is_acknowledgeable());
     row.time(origin.acknowledgement ? origin.acknowledgement->time_us : streams::kNoTime);
     row.text(origin.acknowledgement ? origin.acknowledgement->user : "");
-    std::vector<columnar::Value>& values = rows.rows.emplace_back();
-    for (size_t i = 0; i < row.cells.size(); ++i) values.push_back({rows.schema.fields[i].type, std::move(row.cells[i])});
+    add_listed_row(std::move(row), rows);
   }
   return rows;
 }

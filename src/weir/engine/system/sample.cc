@@ -1,4 +1,5 @@
 #include "weir/engine/system/sample.h"
+#include "weir/engine/statement_result.h"
 #include "weir/streams/watermark.h"
 
 namespace weir::engine {
@@ -35,6 +36,11 @@ SampledRow& SampledRow::read_if(bool condition) {
   cells.back() = Cell();
   unread |= 1U << (cells.size() - 1);
   return *this;
+}
+
+void add_listed_row(SampledRow row, ViewRows& rows) {
+  std::vector<columnar::Value>& values = rows.rows.emplace_back();
+  for (SampledRow::Cell& cell : row.cells) values.push_back({rows.schema.fields[values.size()].type, std::move(cell)});
 }
 
 }  // namespace weir::engine

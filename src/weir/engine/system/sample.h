@@ -12,6 +12,8 @@
 
 namespace weir::engine {
 
+struct ViewRows;  // statement_result.h
+
 // Holds one cell for each column except is_stale.
 struct SampledRow {
   using Cell = decltype(columnar::Value::datum);
@@ -44,5 +46,8 @@ struct Sample {
   std::map<std::string, bool> has_all_rows_of = {};
   std::string problem = {};  // why rows are missing or stale
 };
+
+// For the results of SHOW: appends `row`, with the types of `rows.schema`.
+void add_listed_row(SampledRow row, ViewRows& rows);
 
 }  // namespace weir::engine
