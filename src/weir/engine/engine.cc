@@ -20,7 +20,6 @@
 #include "weir/engine/failover/shared_deployment.h"
 #include "weir/engine/object_status.h"
 #include "weir/engine/query/alert_tester.h"
-#include "weir/engine/query/generic_planner.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/query/view_reads.h"
 #include "weir/engine/status/alert_periods.h"
@@ -217,8 +216,7 @@ Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector
 
 Task<GenericPlanPtr> Engine::plan(std::string sql, size_t parameters, RequestPtr request) {
   if (request->is_write) return state_->queries.plan_write(std::move(sql), parameters, std::move(request));
-  return make_generic_plan(&state_->context.query_pool, &state_->store, &state_->privileges, &state_->queries, std::move(sql),
-                           std::vector<columnar::Type>(parameters), std::move(request));
+  return state_->queries.plan_read(std::move(sql), std::vector<columnar::Type>(parameters), std::move(request));
 }
 
 bool Engine::is_current(const GenericPlan& plan) const {

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/engine/query/generic_planner.h"
 #include "weir/engine/query/view_pins.h"
 
 namespace weir::engine {
@@ -111,8 +110,8 @@ std::vector<ServedEndpoint> EndpointService::list() const {
 Task<GenericPlanPtr> EndpointService::plan(ServedEndpointPtr endpoint, std::string text) {
   const EndpointRequest request(context_.env.executor, *endpoint);
   const sql::Endpoint& definition = *endpoint->definition;
-  const GenericPlanPtr plan = co_await make_generic_plan(&context_.query_pool, &store_, &privileges_, &queries_, std::move(text),
-                                                         definition.parameter_types(), request.get(), definition.rows_max + 1);
+  const GenericPlanPtr plan =
+      co_await queries_.plan_read(std::move(text), definition.parameter_types(), request.get(), definition.rows_max + 1);
   co_return plan != nullptr && plan->version == endpoint->version ? plan : nullptr;
 }
 

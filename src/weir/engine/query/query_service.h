@@ -42,6 +42,9 @@ class QueryService final : private SelectRunner {
   // `cancel` ends the call with kCancelled, except while it writes rows. Also propagates errors from QueryControl.
   Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
 
+  // As Engine::plan(), for a lookup. The types of the parameters may be unknown. The plan returns at most `rows_max` rows.
+  Task<GenericPlanPtr> plan_read(std::string sql, std::vector<columnar::Type> parameters, RequestPtr request,
+                                 std::optional<uint64_t> rows_max = {});
   // As Engine::plan(), for a write.
   Task<GenericPlanPtr> plan_write(std::string sql, size_t parameters, RequestPtr request);
   // Executes Request::planned_write. Returns nullopt if nothing was written, and `sql` must be executed instead.
@@ -61,9 +64,6 @@ class QueryService final : private SelectRunner {
   Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
                                                                   const auth::Caller* caller,
                                                                   const sql::Object* reader = nullptr);
-
-  // Null unless `queries` is one query that may run on the shard of its session.
-  std::shared_ptr<const DirectRead> direct_read(const PreparedQueries& queries) { return served_.direct_read(queries); }
 
   Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
                                      Consumer consume, bool is_fast) override;
