@@ -6,7 +6,7 @@
 //   WEIR_CHECK(options.check_all_read());
 //
 // Errors: kInvalidParameterValue. SqlDetail::position is the byte offset of the option plus 1, from which the engine builds the
-// usual message with the line and a caret (engine/connector/connector_errors.h).
+// usual message with the line and a caret (engine/connector/connector_sinks.cc).
 #pragma once
 
 #include <cstdint>

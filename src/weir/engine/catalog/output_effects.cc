@@ -7,6 +7,7 @@
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
+
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
   // Another URL may still lead to the same table.
   return target_name_of(old) == target_name_of(next);

@@ -6,7 +6,6 @@
 #include <string_view>
 
 #include "weir/columnar/batch.h"
-#include "weir/columnar/value.h"
 #include "weir/connect/status.h"
 #include "weir/engine/system/sample.h"
 
