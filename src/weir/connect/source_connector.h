@@ -157,6 +157,11 @@ struct SourceIdentity {
 // A factory reads `options` and performs no I/O. Its caller rejects the options that it has not read.
 using SourceFactory = Result<std::unique_ptr<SourceConnector>> (*)(Context& context, const SourceIdentity& identity,
                                                                    Options& options);
+Result<std::unique_ptr<SourceConnector>> make_file_source(Context& context, const SourceIdentity& identity, Options& options);
+namespace cdc {
+Result<std::unique_ptr<SourceConnector>> make_postgres_source(Context& context, const SourceIdentity& identity, Options& options);
+Result<std::unique_ptr<SourceConnector>> make_mysql_source(Context& context, const SourceIdentity& identity, Options& options);
+}  // namespace cdc
 
 // For tests: replaces the connector that the options of a source name.
 class SourceOverride {

@@ -1,9 +1,6 @@
 // The list of source connectors.
 #include <algorithm>
 
-#include "weir/connect/cdc/mysql/mysql_source.h"
-#include "weir/connect/cdc/postgres/postgres_source.h"
-#include "weir/connect/file/file_source.h"
 #include "weir/connect/source_connector.h"
 #include "weir/streams/source_traits.h"
 

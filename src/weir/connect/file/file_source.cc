@@ -1,5 +1,4 @@
-#include "weir/connect/file/file_source.h"
-
+// The connector `file`: writes each line of a log file as a record without a key (docs/connectors.md).
 #include <algorithm>
 #include <utility>
 
@@ -7,6 +6,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/connect/file/file_follower.h"
+#include "weir/connect/source_connector.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::connect {

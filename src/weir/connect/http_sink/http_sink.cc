@@ -1,5 +1,6 @@
-#include "weir/connect/http_sink/http_sink.h"
-
+// The sink connector "http": posts rows in order and at least once, one request at a time (docs/http-sink.md).
+//
+// Invariants: the rows of a request and its Idempotency-Key depend only on the sealed commit, its stored splits and the options.
 #include <cstdlib>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "weir/base/text.h"
 #include "weir/connect/header_options.h"
 #include "weir/connect/http_sink/request_format.h"
+#include "weir/connect/sink/sink_factory.h"
 #include "weir/http/client.h"
 #include "weir/http/request_retry.h"
 #include "weir/runtime/wait_queue.h"

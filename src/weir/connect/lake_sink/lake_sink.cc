@@ -1,5 +1,5 @@
-#include "weir/connect/lake_sink/lake_sink.h"
-
+// The sink connector `lake`: writes to an Iceberg table in a directory or in S3 (docs/lake.md). Each commit of the sink is one
+// snapshot, and the sink's progress is stored in the properties of the table by the same commit.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -15,6 +15,7 @@
 #include "weir/connect/lake_sink/lake_options.h"
 #include "weir/connect/lake_sink/written_columns.h"
 #include "weir/connect/options.h"
+#include "weir/connect/sink/sink_factory.h"
 #include "weir/connect/sink/target_history.h"
 #include "weir/lake/iceberg/compaction.h"
 

@@ -1,5 +1,8 @@
-#include "weir/connect/postgres_sink/postgres_sink.h"
-
+// The sink connector for PostgreSQL. Each commit is one transaction, which also updates the sink's row in the table weir_progress
+// of the target's schema.
+//
+// Invariants: the rows of the table are deleted wholesale only by the first commit of a sink, and only if existing_rows =
+// 'delete', or if the table was empty when a sink of the same name began to write it and no other sink has written it.
 #include <cctype>
 #include <cstdlib>
 #include <utility>
@@ -11,6 +14,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/connect/postgres_server.h"
 #include "weir/connect/postgres_sink/change_writer.h"
+#include "weir/connect/sink/sink_factory.h"
 #include "weir/connect/sink/target_history.h"
 #include "weir/postgres/server_error.h"
 #include "weir/runtime/wait_queue.h"

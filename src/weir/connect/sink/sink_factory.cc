@@ -3,10 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "weir/connect/http_sink/http_sink.h"
-#include "weir/connect/lake_sink/lake_sink.h"
 #include "weir/connect/options.h"
-#include "weir/connect/postgres_sink/postgres_sink.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/sink/sink_definition.h"
 

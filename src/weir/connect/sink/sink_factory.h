@@ -43,6 +43,9 @@ struct CommitPolicy {
 
 // A factory reads its own options. Its caller reads commit_interval and commit_size, and rejects the unread options.
 using SinkFactory = Result<std::unique_ptr<SinkConnector>> (*)(Context& context, const SinkRows& rows, Options& options);
+Result<std::unique_ptr<SinkConnector>> make_postgres_sink(Context& context, const SinkRows& rows, Options& options);
+Result<std::unique_ptr<SinkConnector>> make_lake_sink(Context& context, const SinkRows& rows, Options& options);
+Result<std::unique_ptr<SinkConnector>> make_http_sink(Context& context, const SinkRows& rows, Options& options);
 
 // In these functions, `sink` must have a connector.
 SinkRows rows_of(const streams::SinkDefinition& sink);

@@ -1,5 +1,4 @@
-#include "weir/connect/cdc/mysql/mysql_source.h"
-
+// The source connector "mysql": change data capture from the binary log. docs/internals/mysql.md describes the design.
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
@@ -7,6 +6,7 @@
 #include "weir/connect/cdc/mysql/mysql_capture.h"
 #include "weir/connect/cdc/relations.h"
 #include "weir/connect/cdc/start_plan.h"
+#include "weir/connect/source_connector.h"
 
 namespace weir::connect::cdc {
 namespace {

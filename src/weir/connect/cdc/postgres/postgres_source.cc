@@ -1,5 +1,4 @@
-#include "weir/connect/cdc/postgres/postgres_source.h"
-
+// The source connector "postgres": change data capture by logical replication. docs/internals/postgres.md describes the design.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -13,6 +12,7 @@
 #include "weir/connect/cdc/postgres/setup.h"
 #include "weir/connect/cdc/postgres/slot_plan.h"
 #include "weir/connect/cdc/relations.h"
+#include "weir/connect/source_connector.h"
 
 namespace weir::connect::cdc {
 namespace {
