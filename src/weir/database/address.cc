@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/alternatives.h"
 #include "weir/base/is_among.h"
 #include "weir/base/split.h"
 #include "weir/base/text.h"
@@ -83,10 +84,7 @@ Result<uint8_t> url_choice(const UrlDialect& dialect, std::string_view name, std
                            std::initializer_list<std::string_view> words) {
   const auto* const found = std::ranges::find(words, value);
   if (found != words.end()) return static_cast<uint8_t>(found - words.begin());
-  std::string expected;
-  for (const std::string_view& word : words)
-    expected.append(expected.empty() ? "" : &word + 1 == words.end() ? " or " : ", ").append(word);
-  return invalid_url(dialect, fmt::format("{} must be {}", name, expected));
+  return invalid_url(dialect, fmt::format("{} must be {}", name, alternatives_text(words)));
 }
 
 Result<UrlParameters> parse_url(const UrlDialect& dialect, std::string_view url, Address& into) {

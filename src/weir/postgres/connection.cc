@@ -77,11 +77,7 @@ Task<Result<void>> Connection::exchange(Bytes request, ResultHandler* handler) {
     if (message->type == 'Z') co_return Result<void>();
     has_partial_result_ = has_partial_result_ || message->type != 'N';
     if (message->type == 'G') {  // COPY FROM STDIN
-      Writer refusal;
-      const size_t start = begin_message(refusal, 'f');
-      write_cstring(refusal, address_.application_name + " does not support COPY FROM STDIN");
-      end_message(refusal, start);
-      WEIR_CO_CHECK(co_await send(std::move(refusal).take()));
+      WEIR_CO_CHECK(co_await send(text_message('f', address_.application_name + " does not support COPY FROM STDIN")));
       continue;
     }
     const Result<void> dispatched = dispatch(*message, *handler);

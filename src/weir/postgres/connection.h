@@ -71,8 +71,6 @@ class Connection {
   // Runs one or more statements with the simple protocol, and returns the result of the last one that returns rows, or else of
   // the last one.
   Task<Result<QueryResult>> query(std::string sql);
-  // Runs one statement with parameters.
-  Task<Result<QueryResult>> query(std::string sql, std::vector<Value> parameters);
   // Runs the statements in one round trip and returns a result for each. Unless they contain BEGIN, they form one transaction.
   // After an error, the remaining statements are skipped; if BEGIN was among them, the caller must send ROLLBACK. Nothing is read
   // until all are sent, so only the last one may return a large result.

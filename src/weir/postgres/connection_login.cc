@@ -32,17 +32,9 @@ Bytes sasl_response(std::string_view text, std::string_view mechanism = {}) {
   return std::move(out).take();
 }
 
-Bytes password_message(std::string_view password) {
-  Writer out;
-  const size_t start = begin_message(out, 'p');
-  write_cstring(out, password);
-  end_message(out, start);
-  return std::move(out).take();
-}
-
 Bytes md5_password_message(const ServerAddress& address, std::string_view salt) {
   const auth::Secret joined(std::string(address.password.reveal()) + address.user);
-  return password_message("md5" + auth::md5_hex(auth::md5_hex(joined.reveal()).append(salt)));
+  return text_message('p', "md5" + auth::md5_hex(auth::md5_hex(joined.reveal()).append(salt)));
 }
 
 Bytes startup_message(const ServerAddress& address) {
@@ -150,7 +142,7 @@ Task<Result<void>> Connection::authenticate(ByteView request) {
   if (kind == kClearPassword && (address_.is_token_login || address_.allows_legacy_passwords)) {
     if (!is_encrypted() && !is_loopback_host(address_.at.host))
       co_return fail(ErrorCode::kUnsupportedFeature, server + " requires a cleartext password, which is sent only over TLS");
-    response = password_message(address_.password.reveal());
+    response = text_message('p', address_.password.reveal());
   } else if (kind == kMd5Password && address_.allows_legacy_passwords) {
     response = md5_password_message(address_, received);
   } else if (kind == kSasl && received.contains(ScramLogin::kMechanism)) {

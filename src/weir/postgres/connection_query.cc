@@ -29,14 +29,6 @@ class ResultCollector final : public ResultHandler {
   QueryResult current_;
 };
 
-Bytes simple_query(std::string_view sql) {
-  Writer out;
-  const size_t start = begin_message(out, 'Q');
-  write_cstring(out, sql);
-  end_message(out, start);
-  return std::move(out).take();
-}
-
 // Writes Parse, Bind, Describe and Execute for the unnamed statement and portal.
 void write_statement(Writer& out, const Statement& statement) {
   size_t start = begin_message(out, 'P');
@@ -75,7 +67,9 @@ std::string_view QueryResult::text(size_t row, size_t column) const {
   return *rows[row][column];
 }
 
-Task<Result<void>> Connection::execute(std::string sql, ResultHandler* handler) { return exchange(simple_query(sql), handler); }
+Task<Result<void>> Connection::execute(std::string sql, ResultHandler* handler) {
+  return exchange(text_message('Q', sql), handler);
+}
 
 Task<Result<std::vector<QueryResult>>> Connection::collect(Bytes request) {
   ResultCollector collector;
@@ -87,19 +81,12 @@ Task<Result<std::vector<QueryResult>>> Connection::collect(Bytes request) {
 }
 
 Task<Result<QueryResult>> Connection::query(std::string sql) {
-  WEIR_CO_TRY(std::vector<QueryResult> results, co_await collect(simple_query(sql)));
+  WEIR_CO_TRY(std::vector<QueryResult> results, co_await collect(text_message('Q', sql)));
   QueryResult last;
   for (QueryResult& result : results) {
     if (last.columns.empty() || !result.columns.empty()) last = std::move(result);
   }
   co_return last;
-}
-
-Task<Result<QueryResult>> Connection::query(std::string sql, std::vector<Value> parameters) {
-  std::vector<Statement> statements;
-  statements.push_back({std::move(sql), std::move(parameters)});
-  WEIR_CO_TRY(std::vector<QueryResult> results, co_await pipeline(std::move(statements)));
-  co_return std::move(results.front());
 }
 
 Task<Result<std::vector<QueryResult>>> Connection::pipeline(std::vector<Statement> statements) {
@@ -117,7 +104,7 @@ Task<Result<std::vector<QueryResult>>> Connection::pipeline(std::vector<Statemen
 }
 
 Task<Result<void>> Connection::begin_copy_both(std::string command) {
-  WEIR_CO_CHECK(co_await send(simple_query(command)));
+  WEIR_CO_CHECK(co_await send(text_message('Q', command)));
   for (;;) {
     WEIR_CO_TRY(const Message message, co_await read_message());
     if (message.type == 'W') co_return Result<void>();

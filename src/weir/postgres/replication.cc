@@ -1,9 +1,9 @@
 #include "weir/postgres/replication.h"
 
-#include <charconv>
-
 #include <fmt/core.h>
 
+#include "weir/base/split.h"
+#include "weir/base/text.h"
 #include "weir/postgres/wire.h"
 
 namespace weir::postgres {
@@ -25,14 +25,10 @@ Bytes status_update(Lsn confirmed, TimestampMs now, bool requests_reply) {
 }  // namespace
 
 std::optional<Lsn> parse_lsn(std::string_view text) {
-  const char* const end = text.data() + text.size();
-  uint32_t high = 0;
-  uint32_t low = 0;
-  const auto first = std::from_chars(text.data(), end, high, 16);
-  if (first.ec != std::errc() || first.ptr == end || *first.ptr != '/') return std::nullopt;
-  const auto second = std::from_chars(first.ptr + 1, end, low, 16);
-  if (second.ec != std::errc() || second.ptr != end) return std::nullopt;
-  return (Lsn{high} << 32) | low;
+  const auto high = parse_integer<uint32_t>(take_part(text, '/'), {.base = 16});
+  const auto low = parse_integer<uint32_t>(text, {.base = 16});
+  if (!high || !low) return std::nullopt;
+  return (Lsn{*high} << 32) | *low;
 }
 
 std::string lsn_text(Lsn lsn) { return fmt::format("{:X}/{:X}", lsn >> 32, lsn & UINT32_MAX); }

@@ -34,4 +34,13 @@ inline size_t begin_message(Writer& out, char type) {
 }
 inline void end_message(Writer& out, size_t start) { out.patch(start, static_cast<int32_t>(out.size() - start)); }
 
+// A message whose only field is a string.
+inline Bytes text_message(char type, std::string_view text) {
+  Writer out;
+  const size_t start = begin_message(out, type);
+  write_cstring(out, text);
+  end_message(out, start);
+  return std::move(out).take();
+}
+
 }  // namespace weir::postgres
