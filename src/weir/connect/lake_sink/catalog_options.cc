@@ -71,7 +71,7 @@ class ReferencedSecret final : public lake::TokenProvider {
 
 // The sink's own options take precedence, because a catalog may reach the store under another address.
 S3Options with_catalog_properties(S3Options options, const lake::CatalogProperties& properties) {
-  const auto property = [&](const char* name) { return lake::catalog_property(properties, name); };
+  const auto property = [&](const char* name) { return lake::text_property(properties, name); };
   if (options.endpoint.empty()) {
     options.endpoint = property("s3.endpoint");
     const std::string style = property("s3.path-style-access");

@@ -3,7 +3,7 @@
 #include <span>
 #include <utility>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
@@ -100,9 +100,9 @@ class CatalogSession {
     WEIR_CO_TRY(config_, parse_catalog_config(*json));
     // Both properties are already encoded.
     constexpr std::string_view kKept = "-._~%/:@";
-    const std::string prefix = codec::percent_encoded(trim(catalog_property(config_, "prefix"), "/"), kKept);
+    const std::string prefix = codec::percent_encoded(trim(text_property(config_, "prefix"), "/"), kKept);
     if (!prefix.empty()) root_ += prefix + '/';
-    const std::string separator = catalog_property(config_, "namespace-separator");
+    const std::string separator = text_property(config_, "namespace-separator");
     if (!separator.empty()) separator_ = codec::percent_encoded(separator, kKept);
     is_configured_ = true;
     co_return Result<void>();
@@ -135,7 +135,7 @@ class CatalogSession {
   Task<Result<std::string>> call_for_table(std::string path, std::string body = {}) {
     WEIR_CO_TRY(std::string json, co_await call(std::move(path), std::move(body)));
     WEIR_CO_TRY(access_, co_await env_.offload.run(env_.executor, [&] { return parse_storage_access(json); }));
-    table_token_ = auth::Secret(catalog_property(access_.config, "token"));
+    table_token_ = auth::Secret(text_property(access_.config, "token"));
     access_.config.insert(config_.begin(), config_.end());
     co_return json;
   }
@@ -228,11 +228,7 @@ class RestClient final : public RestCatalog {
   explicit RestClient(std::shared_ptr<CatalogSession> session) : session_(std::move(session)) {}
 
   std::string table_name() const override { return session_->settings().table.back(); }
-  std::string qualified_name() const override {
-    std::string name;
-    for (const std::string& part : session_->settings().table) name += (name.empty() ? "" : ".") + part;
-    return name;
-  }
+  std::string qualified_name() const override { return fmt::format("{}", fmt::join(session_->settings().table, ".")); }
 
   Task<Result<void>> create_namespace() override {
     // A user may be allowed to use a namespace, but not to create it or its parents.

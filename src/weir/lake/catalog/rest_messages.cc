@@ -42,11 +42,6 @@ ErrorCode classify_catalog_status(int status) {
 
 }  // namespace
 
-std::string catalog_property(const CatalogProperties& properties, const char* name) {
-  const auto found = properties.find(name);
-  return found == properties.end() ? "" : found->second;
-}
-
 Result<CatalogProperties> parse_catalog_config(std::string_view json) {
   const Result<JsonValue> root = codec::parse_json(json);
   if (!root || (root->field("defaults") == nullptr && root->field("overrides") == nullptr))
@@ -80,10 +75,10 @@ Result<StorageAccess> parse_storage_access(std::string_view json) {
 }
 
 std::optional<s3::Expiring<s3::Credentials>> vended_credentials(const CatalogProperties& properties) {
-  const auto secret = [&](const char* name) { return auth::Secret(catalog_property(properties, name)); };
+  const auto secret = [&](const char* name) { return auth::Secret(text_property(properties, name)); };
   s3::Expiring<s3::Credentials> vended{{secret("s3.access-key-id"), secret("s3.secret-access-key"), secret("s3.session-token")}};
   if (vended.value.access_key_id.empty() || vended.value.secret_access_key.empty()) return std::nullopt;
-  const auto expires = parse_prefix<TimestampMs>(catalog_property(properties, "s3.session-token-expires-at-ms"));
+  const auto expires = parse_prefix<TimestampMs>(text_property(properties, "s3.session-token-expires-at-ms"));
   if (expires > 0) vended.expires = expires;
   return vended;
 }
@@ -91,9 +86,9 @@ std::optional<s3::Expiring<s3::Credentials>> vended_credentials(const CatalogPro
 Result<s3::Expiring<auth::Secret>> parse_access_token(std::string_view json, TimestampMs now) {
   const Result<JsonValue> root = codec::parse_json(json);
   const CatalogProperties members = scalar_members(root ? &*root : nullptr);
-  s3::Expiring<auth::Secret> token{auth::Secret(catalog_property(members, "access_token"))};
+  s3::Expiring<auth::Secret> token{auth::Secret(text_property(members, "access_token"))};
   if (token.value.empty()) return fail(ErrorCode::kMalformedFrame, "the response has no access_token");
-  const int64_t seconds = parse_prefix<uint32_t>(catalog_property(members, "expires_in"));
+  const int64_t seconds = parse_prefix<uint32_t>(text_property(members, "expires_in"));
   if (seconds > 0) token.expires = now + seconds * 1000;
   return token;
 }

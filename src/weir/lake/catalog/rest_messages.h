@@ -10,16 +10,14 @@
 #include <string>
 #include <string_view>
 
+#include "weir/lake/iceberg/table_metadata.h"
 #include "weir/s3/renewable.h"
 #include "weir/s3/signature.h"
 
 namespace weir::lake {
 
 // Iceberg's properties, such as "prefix" and "s3.endpoint".
-using CatalogProperties = std::map<std::string, std::string>;
-
-// Empty if it is not set.
-std::string catalog_property(const CatalogProperties& properties, const char* name);
+using CatalogProperties = Properties;
 
 // The defaults of a CatalogConfig, with its overrides applied.
 Result<CatalogProperties> parse_catalog_config(std::string_view json);

@@ -44,18 +44,31 @@ Task<Result<std::vector<ManifestEntry>>> TableReader::entries(const Manifest* ma
   co_return found;
 }
 
+Task<Result<std::optional<columnar::Batch>>> TableReader::read_batch(ParquetReader* reader, std::string path) {
+  s3::ObjectStore& store = catalog_.store();
+  WEIR_CO_TRY(const std::string key, key_below(store.location(), path));
+  std::optional<std::string> bytes;
+  const auto decode = [&]() -> Result<ParquetReader::Step> {
+    if (bytes) WEIR_CHECK(reader->supply(std::move(*bytes)));
+    return reader->next();
+  };
+  for (;;) {
+    Result<ParquetReader::Step> step = co_await env_.offload.run(env_.executor, decode);
+    if (!step) co_return fail(step.error().within("cannot read " + store.location() + '/' + key));
+    if (!step->wanted) co_return std::move(step->batch);
+    WEIR_CO_TRY(bytes, co_await store.get_range(key, step->wanted->offset, step->wanted->bytes));
+  }
+}
+
 Task<Result<bool>> TableReader::advance(FileCursor* cursor) {
   const TableFile& file = cursor->file;
   if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
-  if (cursor->scan == nullptr) {
-    if (file.format != "PARQUET")
-      co_return fail(ErrorCode::kUnsupportedFeature,
-                     fmt::format("file {} has the format {}; rewrite it as Parquet", file.path, file.format));
-    WEIR_CO_TRY(std::string key, key_below(catalog_.store().location(), file.path));
-    cursor->scan = std::make_unique<ParquetScan>(env_, catalog_.store(), std::move(key), file.bytes, cursor->projection);
-  }
+  if (file.format != "PARQUET")
+    co_return fail(ErrorCode::kUnsupportedFeature,
+                   fmt::format("file {} has the format {}; rewrite it as Parquet", file.path, file.format));
+  if (cursor->reader == nullptr) cursor->reader = std::make_unique<ParquetReader>(file.bytes, cursor->projection);
   cursor->position += cursor->batch.rows;
-  Result<std::optional<columnar::Batch>> batch = co_await cursor->scan->next();
+  Result<std::optional<columnar::Batch>> batch = co_await read_batch(cursor->reader.get(), file.path);
   if (!batch) co_return fail(table_read_error(batch.error(), file.path));
   const bool has_batch = batch->has_value();
   cursor->batch = std::move(*batch).value_or(columnar::Batch());

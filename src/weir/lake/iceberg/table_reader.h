@@ -13,7 +13,8 @@
 
 #include "weir/lake/catalog/catalog.h"
 #include "weir/lake/iceberg/manifest.h"
-#include "weir/lake/parquet/parquet_scan.h"
+#include "weir/lake/parquet/parquet_reader.h"
+#include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 
 namespace weir::lake {
@@ -24,7 +25,7 @@ struct FileCursor {
   ParquetProjection projection;
   columnar::Batch batch = {};
   int64_t position = 0;  // of the first row of `batch`
-  std::unique_ptr<ParquetScan> scan = {};
+  std::unique_ptr<ParquetReader> reader = {};
 };
 
 class TableReader {
@@ -44,6 +45,8 @@ class TableReader {
 
  private:
   runtime::Task<Result<std::string>> read(std::string path);
+  // Fetches the bytes that `reader` asks for. Returns nullopt at the end of the file.
+  runtime::Task<Result<std::optional<columnar::Batch>>> read_batch(ParquetReader* reader, std::string path);
 
   runtime::Environment env_;
   Catalog& catalog_;
