@@ -1,8 +1,6 @@
 #include "weir/connect/options.h"
 
-#include <charconv>
-
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/alternatives.h"
 #include "weir/base/sql_state.h"
@@ -16,15 +14,6 @@ namespace {
 std::unexpected<Error> option_error(uint32_t at, const std::string& summary, std::string_view hint) {
   return fail(Error(SqlState::kInvalidParameterValue, hint.empty() ? summary : fmt::format("{}; {}", summary, hint))
                   .with(SqlDetail{.summary = summary, .hint = std::string(hint), .position = at + 1}));
-}
-
-// Removes the leading integer from `text`.
-std::optional<int64_t> take_option_integer(std::string_view& text) {
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc()) return std::nullopt;
-  text.remove_prefix(static_cast<size_t>(end - text.data()));
-  return number;
 }
 
 std::string option_duration_text(Duration duration) {
@@ -89,9 +78,7 @@ Result<bool> Options::boolean(std::string_view name, bool otherwise) {
 Result<int64_t> Options::integer(std::string_view name, int64_t otherwise, int64_t min, int64_t max) {
   const streams::ConnectorOption* const option = read(name);
   if (option == nullptr) return otherwise;
-  std::string_view rest = option->value;
-  const std::optional<int64_t> number = take_option_integer(rest);
-  if (number && rest.empty() && *number >= min && *number <= max) return *number;
+  if (const std::optional<int64_t> number = parse_integer<int64_t>(option->value, {.min = min, .max = max})) return *number;
   return invalid(name, fmt::format("expected an integer from {} to {}", min, max));
 }
 
@@ -112,13 +99,13 @@ Result<Duration> Options::duration(std::string_view name, Duration otherwise, Du
 Result<int64_t> Options::bytes(std::string_view name, int64_t otherwise, int64_t min, int64_t max) {
   const streams::ConnectorOption* const option = read(name);
   if (option == nullptr) return otherwise;
-  std::string_view rest = option->value;
-  const std::optional<int64_t> number = take_option_integer(rest);
-  const std::string unit = ascii_lower(trim(rest));
+  const std::string digits = option->value.substr(0, option->value.find_first_not_of("0123456789"));
+  const std::optional<int64_t> number = parse_integer<int64_t>(digits);
+  const std::string unit = ascii_lower(trim(option->value.substr(digits.size())));
   int shift = 0;
   for (const std::string_view prefix : {"", "k", "m", "g", "t"}) {
     const bool matches = unit.empty() || unit == fmt::format("{}b", prefix) || unit == fmt::format("{}ib", prefix);
-    if (matches && number && *number >= 0 && *number <= max >> shift && *number << shift >= min) return *number << shift;
+    if (matches && number && *number <= max >> shift && *number << shift >= min) return *number << shift;
     if (matches) break;
     shift += 10;
   }
@@ -144,10 +131,8 @@ Result<void> Options::check_all_read() const {
   for (const streams::ConnectorOption& option : options_.others) {
     const std::string_view closest = closest_match(option.name, known_, kDistanceMax);
     if (!closest.empty() && closest == option.name) continue;
-    std::string all;
-    for (const std::string& name : known_) all += (all.empty() ? "" : ", ") + name;
     return option_error(option.name_at, fmt::format("unrecognized parameter \"{}\"", option.name),
-                        closest.empty() ? fmt::format("connector \"{}\" accepts {}", connector(), all)
+                        closest.empty() ? fmt::format("connector \"{}\" accepts {}", connector(), fmt::join(known_, ", "))
                                         : fmt::format("did you mean \"{}\"?", closest));
   }
   return {};

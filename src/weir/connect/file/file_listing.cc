@@ -8,6 +8,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
+
 namespace weir::connect {
 namespace {
 
@@ -19,9 +21,7 @@ bool is_listed_before(const ListedFile& a, const ListedFile& b) {
     constexpr size_t kNumberDigitsMax = 3;
     const std::string_view plain = without_compression_suffix(file.path);
     const std::string_view suffix = plain.substr(plain.rfind('.') + 1);
-    int number = 0;
-    if (suffix.size() <= kNumberDigitsMax && suffix.find_first_not_of("0123456789") == std::string_view::npos)
-      for (const char digit : suffix) number = 10 * number + (digit - '0');
+    const int number = suffix.size() <= kNumberDigitsMax ? parse_integer<int>(suffix, {.min = 0}).value_or(0) : 0;
     return std::tuple(-number, std::string_view(file.path));
   };
   if (a.is_live != b.is_live) return b.is_live;

@@ -5,6 +5,7 @@
 #include "weir/base/utf8.h"
 #include "weir/codec/json_writer.h"
 #include "weir/connect/stored_json.h"
+#include "weir/http/text.h"
 
 namespace weir::connect {
 namespace {
@@ -67,16 +68,7 @@ bool parse_file_cursors(StoredJson& json, FilePosition& position) {
 
 }  // namespace
 
-std::string with_valid_utf8(std::string_view text) {
-  if (is_utf8(text)) return std::string(text);
-  std::string valid;
-  while (!text.empty()) {
-    const Character character = first_character(text);
-    valid += character.is_valid ? text.substr(0, character.bytes) : std::string_view("\xEF\xBF\xBD");
-    text.remove_prefix(character.bytes);
-  }
-  return valid;
-}
+std::string with_valid_utf8(std::string_view text) { return is_utf8(text) ? std::string(text) : http::sanitize_utf8(text); }
 
 std::string text_of(const FilePosition& position) {
   codec::JsonWriter json;

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
 #include "weir/connect/context.h"
@@ -67,11 +67,9 @@ Result<void> retrying_denied_access(Result<void> result) {
   return fail(ErrorCode::kUnavailable, result.error().message());
 }
 
-std::string join_lake_warnings(const std::vector<std::string>& warnings) {
-  std::string text;
-  for (const std::string& warning : warnings)
-    if (!warning.empty()) text += (text.empty() ? "" : "; ") + warning;
-  return text;
+std::string join_lake_warnings(std::vector<std::string> warnings) {
+  std::erase(warnings, "");
+  return fmt::format("{}", fmt::join(warnings, "; "));
 }
 
 class LakeSink final : public SinkConnector {

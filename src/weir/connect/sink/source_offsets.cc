@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/parse_prefix.h"
+#include "weir/base/split.h"
 #include "weir/streams/plan.h"
 
 namespace weir::connect {
@@ -17,23 +18,16 @@ size_t hidden_column_index(const columnar::Schema& source, streams::HiddenColumn
   return source.fields.size() - streams::kHiddenColumns + static_cast<size_t>(column);
 }
 
-// Removes the text up to and including `separator`.
-std::string_view take_offsets_field(std::string_view& text, char separator) {
-  const std::string_view field = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), field.size() + 1));
-  return field;
-}
-
 }  // namespace
 
 SourceOffsets SourceOffsets::parse(std::string_view text) {
   SourceOffsets offsets;
   while (!text.empty()) {
-    std::string_view entry = take_offsets_field(text, ',');
+    std::string_view entry = take_part(text, ',');
     if (entry.starts_with(kOffsetsRecoveryPrefix))
       offsets.recovery_ = Uuid::parse(entry.substr(kOffsetsRecoveryPrefix.size())).value_or(Uuid());
-    const std::optional<Uuid> topic = Uuid::parse(take_offsets_field(entry, ':'));
-    const auto partition = parse_prefix<int32_t>(take_offsets_field(entry, ':'), -1);
+    const std::optional<Uuid> topic = Uuid::parse(take_part(entry, ':'));
+    const auto partition = parse_prefix<int32_t>(take_part(entry, ':'), -1);
     const auto next = parse_prefix<int64_t>(entry, -1);
     if (topic && partition >= 0 && next >= 0) offsets.next_[{*topic, partition}] = next;
   }

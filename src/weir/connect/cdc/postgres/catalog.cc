@@ -9,6 +9,7 @@
 #include "weir/base/crc32c.h"
 #include "weir/base/is_among.h"
 #include "weir/base/parse_prefix.h"
+#include "weir/base/split.h"
 #include "weir/base/sql_state.h"
 #include "weir/connect/cdc/column_lists.h"
 #include "weir/connect/cdc/relations.h"
@@ -144,12 +145,6 @@ FROM (SELECT xmin, xmax FROM pg_class WHERE oid = ANY ('{{{0}}}')
   UNION ALL SELECT xmin, xmax FROM pg_enum WHERE enumtypid = ANY ('{{{1}}}')
   UNION ALL SELECT a.xmin, a.xmax FROM pg_type t JOIN pg_attribute a ON attrelid = typrelid WHERE t.oid = ANY ('{{{1}}}')
   UNION ALL SELECT xmin, xmax FROM pg_inherits WHERE inhparent = ANY ('{{{0}}}')) versions)";
-
-std::vector<std::string> comma_separated_items(std::string_view list) {
-  std::vector<std::string> items;
-  for (const auto item : std::views::split(list, ',')) items.emplace_back(item.begin(), item.end());
-  return items;
-}
 
 // A row of kTablesQuery.
 struct CatalogRow {
@@ -301,6 +296,7 @@ void read_type_members(CapturedTable& table, const QueryResult& members) {
 }
 
 CapturedTable table_without_columns(const CatalogRow& row, const postgres::TableName& name, const Settings& settings) {
+  const std::vector<std::string_view> versions = nonempty_parts(row.result.text(row.row, kPartitionVersions), ",");
   return {.name = name,
           .oid = static_cast<uint32_t>(row.number(kTableOid)),
           .is_partitioned = row.text(kRelkind) == "p",
@@ -309,7 +305,7 @@ CapturedTable table_without_columns(const CatalogRow& row, const postgres::Table
           .source_fields = source_fields(settings.source, settings.server.address.database, name.schema, name.name),
           .relations = row.text(kRelationOids),
           .publication_version = row.text(kPublicationVersion),
-          .partition_versions = comma_separated_items(row.text(kPartitionVersions)),
+          .partition_versions = {versions.begin(), versions.end()},
           .key_constraint = row.number(kKeyConstraint),
           .publishing = {.is_member = row.flag(kIsMember),
                          .is_included = row.flag(kIsIncluded),
@@ -341,7 +337,7 @@ CapturedTable captured_table_of(const CatalogRow& row, const QueryResult& column
 void skip_captured_partitions(std::vector<CapturedTable>& tables) {
   for (const CapturedTable& parent : tables) {
     if (!parent.is_partitioned) continue;
-    const std::vector<std::string> oids = comma_separated_items(parent.relations);
+    const std::vector<std::string_view> oids = nonempty_parts(parent.relations, ",");
     for (CapturedTable& table : tables) {
       if (&table == &parent || !is_among(oids, std::to_string(table.oid))) continue;
       table.skip_unless(
@@ -391,7 +387,7 @@ Task<Result<StorageVersion>> read_storage_version(postgres::Connection* connecti
   std::optional<Visibility> visibility = Visibility::parse(result.text(0, 0));
   if (!visibility) co_return postgres::protocol_violation();
   StorageVersion version{.text = std::string(result.text(0, 1)), .visibility = std::move(*visibility), .writers = {}};
-  for (const std::string& xid : comma_separated_items(result.text(0, 2)))
+  for (const std::string_view xid : nonempty_parts(result.text(0, 2), ","))
     version.writers.push_back(static_cast<uint32_t>(integer_of(xid)));
   co_return version;
 }
