@@ -20,72 +20,6 @@ namespace {
 
 constexpr std::string_view kSchemaTypeNames[] = {"AVRO", "PROTOBUF", "JSON"};
 
-class ParsedAvro final : public Schema {
- public:
-  explicit ParsedAvro(AvroSchema model)
-      : Schema(SchemaType::kAvro, std::move(model.text), std::move(model.normalized_text)), model_(std::move(model)) {}
-
-  const AvroSchema* avro() const override { return &model_; }
-
-  Result<std::string> to_json(std::string_view payload) const override {
-    // The registry's serializers write a value of the schema "bytes" without its length.
-    const AvroType& root = model_.types[model_.root];
-    if (root.kind == AvroKind::kBytes && root.logical == AvroLogical::kNone)
-      return codec::json_string(base64_encode(as_bytes(payload)));
-    return avro_to_json(model_, payload);
-  }
-
- private:
-  std::vector<std::string> compare_with_writer(const Schema& writer) const override {
-    return avro_incompatibilities(model_, static_cast<const ParsedAvro&>(writer).model_);
-  }
-
-  AvroSchema model_;
-};
-
-class ParsedProtobuf final : public Schema {
- public:
-  explicit ParsedProtobuf(ProtoFile model)
-      : Schema(SchemaType::kProtobuf, std::move(model.text), std::move(model.normalized_text)), model_(std::move(model)) {}
-
-  std::string serialized_text() const override { return base64_encode(as_bytes(model_.descriptor)); }
-  const ProtoFile* proto() const override { return &model_; }
-
-  Result<std::string> to_json(std::string_view payload) const override {
-    WEIR_TRY(const uint32_t message, take_message_type(model_, payload));
-    return proto_to_json(model_, message, payload);
-  }
-
- private:
-  std::vector<std::string> compare_with_writer(const Schema& writer) const override {
-    return proto_incompatibilities(model_, static_cast<const ParsedProtobuf&>(writer).model_);
-  }
-
-  ProtoFile model_;
-};
-
-class ParsedJsonSchema final : public Schema {
- public:
-  explicit ParsedJsonSchema(JsonSchema model)
-      : Schema(SchemaType::kJson, codec::json_text_of(*model.documents[0]), sorted_json(*model.documents[0])),
-        model_(std::move(model)) {}
-
-  const JsonSchema* json() const override { return &model_; }
-
-  // The payload is not validated against the schema.
-  Result<std::string> to_json(std::string_view payload) const override {
-    WEIR_TRY(const codec::JsonValue value, codec::parse_nested_json(payload, kDepthMax));
-    return codec::json_text_of(value);
-  }
-
- private:
-  std::vector<std::string> compare_with_writer(const Schema& writer) const override {
-    return json_incompatibilities(model_, static_cast<const ParsedJsonSchema&>(writer).model_);
-  }
-
-  JsonSchema model_;
-};
-
 Result<void> check_schema_sizes(std::string_view text, std::span<const Reference> references) {
   if (trim(text).empty()) return invalid("the schema is empty");
   if (text.size() > kSchemaBytesMax) return schema_too_large();
@@ -107,12 +41,50 @@ std::optional<SchemaType> type_named(std::string_view name) {
   return std::nullopt;
 }
 
-Schema::Schema(SchemaType type, std::string text, std::string normalized_text)
-    : type_(type), text_(std::move(text)), normalized_text_(std::move(normalized_text)) {}
+Schema::Schema(AvroSchema model)
+    : type_(SchemaType::kAvro),
+      text_(std::move(model.text)),
+      normalized_text_(std::move(model.normalized_text)),
+      avro_(std::make_unique<AvroSchema>(std::move(model))) {}
+
+Schema::Schema(ProtoFile model)
+    : type_(SchemaType::kProtobuf),
+      text_(std::move(model.text)),
+      normalized_text_(std::move(model.normalized_text)),
+      proto_(std::make_unique<ProtoFile>(std::move(model))) {}
+
+Schema::Schema(JsonSchema model)
+    : type_(SchemaType::kJson),
+      text_(codec::json_text_of(*model.documents[0])),
+      normalized_text_(sorted_json(*model.documents[0])),
+      json_(std::make_unique<JsonSchema>(std::move(model))) {}
+
+Schema::~Schema() = default;
+
+std::string Schema::serialized_text() const { return proto_ ? base64_encode(as_bytes(proto_->descriptor)) : text_; }
 
 std::vector<std::string> Schema::incompatibilities(const Schema& writer) const {
-  if (type_ == writer.type_) return compare_with_writer(writer);
+  if (avro_ && writer.avro_) return avro_incompatibilities(*avro_, *writer.avro_);
+  if (proto_ && writer.proto_) return proto_incompatibilities(*proto_, *writer.proto_);
+  if (json_ && writer.json_) return json_incompatibilities(*json_, *writer.json_);
   return {fmt::format("the reader's schema type is {}, but the writer's is {}", name_of_type(type_), name_of_type(writer.type_))};
+}
+
+Result<std::string> Schema::to_json(std::string_view payload) const {
+  if (avro_) {
+    // The registry's serializers write a value of the schema "bytes" without its length.
+    const AvroType& root = avro_->types[avro_->root];
+    if (root.kind == AvroKind::kBytes && root.logical == AvroLogical::kNone)
+      return codec::json_string(base64_encode(as_bytes(payload)));
+    return avro_to_json(*avro_, payload);
+  }
+  if (proto_) {
+    WEIR_TRY(const uint32_t message, take_message_type(*proto_, payload));
+    return proto_to_json(*proto_, message, payload);
+  }
+  // The payload is not validated against a JSON Schema.
+  WEIR_TRY(const codec::JsonValue value, codec::parse_nested_json(payload, kDepthMax));
+  return codec::json_text_of(value);
 }
 
 Result<std::shared_ptr<const Schema>> parse_schema(SchemaType type, std::string_view text,
@@ -121,13 +93,13 @@ Result<std::shared_ptr<const Schema>> parse_schema(SchemaType type, std::string_
   std::shared_ptr<const Schema> schema;
   if (type == SchemaType::kAvro) {
     WEIR_TRY(AvroSchema model, parse_avro(text, references));
-    schema = std::make_shared<ParsedAvro>(std::move(model));
+    schema = std::make_shared<Schema>(std::move(model));
   } else if (type == SchemaType::kProtobuf) {
     WEIR_TRY(ProtoFile model, parse_proto(text, references));
-    schema = std::make_shared<ParsedProtobuf>(std::move(model));
+    schema = std::make_shared<Schema>(std::move(model));
   } else {
     WEIR_TRY(JsonSchema model, parse_json_schema(text, references));
-    schema = std::make_shared<ParsedJsonSchema>(std::move(model));
+    schema = std::make_shared<Schema>(std::move(model));
   }
   // The stored text can be longer than the given one, and must be accepted again.
   WEIR_CHECK(check_schema_sizes(schema->text(), {}));

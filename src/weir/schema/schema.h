@@ -36,9 +36,11 @@ struct ProtoFile;   // protobuf/proto_file.h
 
 class Schema {
  public:
-  Schema(const Schema&) = delete;
-  Schema& operator=(const Schema&) = delete;
-  virtual ~Schema() = default;
+  // For parse_schema(). The texts are moved out of the model.
+  explicit Schema(AvroSchema model);
+  explicit Schema(ProtoFile model);
+  explicit Schema(JsonSchema model);
+  ~Schema();
 
   SchemaType type() const { return type_; }
   // The text to store, to return to clients and to compare for identity. It does not depend on white space, and parsing
@@ -47,11 +49,11 @@ class Schema {
   // The same for `normalize=true`: it also does not depend on the order of attributes, or on how names are qualified.
   const std::string& normalized_text() const { return normalized_text_; }
   // The text for `format=serialized`. Protobuf: the FileDescriptorProto in base64. Otherwise `text()`.
-  virtual std::string serialized_text() const { return text_; }
+  std::string serialized_text() const;
   // The model of the schema. Each is null for the other types.
-  virtual const AvroSchema* avro() const { return nullptr; }
-  virtual const ProtoFile* proto() const { return nullptr; }
-  virtual const JsonSchema* json() const { return nullptr; }
+  const AvroSchema* avro() const { return avro_.get(); }
+  const ProtoFile* proto() const { return proto_.get(); }
+  const JsonSchema* json() const { return json_.get(); }
 
   // The reasons why a consumer with this schema cannot read what was written with `writer`; empty if it can.
   // BACKWARD is `next.incompatibilities(previous)`, FORWARD is `previous.incompatibilities(next)`.
@@ -59,18 +61,15 @@ class Schema {
 
   // A payload that was written with this schema, as compact JSON. `payload` is `Prefix::payload`.
   // Errors: kInvalidArgument, with what is wrong.
-  virtual Result<std::string> to_json(std::string_view payload) const = 0;
-
- protected:
-  Schema(SchemaType type, std::string text, std::string normalized_text);
+  Result<std::string> to_json(std::string_view payload) const;
 
  private:
-  // `writer` has the type of this schema.
-  virtual std::vector<std::string> compare_with_writer(const Schema& writer) const = 0;
-
   SchemaType type_;
   std::string text_;
   std::string normalized_text_;
+  std::unique_ptr<const AvroSchema> avro_;
+  std::unique_ptr<const ProtoFile> proto_;
+  std::unique_ptr<const JsonSchema> json_;
 };
 
 // `references` holds the direct and the indirect references, each name once, in any order. Protobuf `text` is .proto text
