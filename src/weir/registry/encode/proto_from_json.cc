@@ -15,29 +15,28 @@ namespace {
 using schema::ProtoField;
 using schema::ProtoMessage;
 using schema::ProtoType;
-
-enum class ProtoWire : uint8_t { kVarint, kFixed64, kDelimited, kGroup, kGroupEnd, kFixed32 };
+using schema::WireType;
 
 struct ProtoValue {
-  ProtoWire wire = ProtoWire::kDelimited;
+  WireType wire = WireType::kDelimited;
   std::string bytes;
 
   bool is_default() const {
-    return wire == ProtoWire::kDelimited ? bytes.empty() : bytes.find_first_not_of('\0') == std::string::npos;
+    return wire == WireType::kDelimited ? bytes.empty() : bytes.find_first_not_of('\0') == std::string::npos;
   }
   std::string tagged(int32_t number) const {
     std::string out;
     const uint64_t tag = static_cast<uint64_t>(number) << 3;
     codec::append_unsigned_varint(out, tag | static_cast<uint8_t>(wire));
-    if (wire == ProtoWire::kDelimited) codec::append_unsigned_varint(out, bytes.size());
+    if (wire == WireType::kDelimited) codec::append_unsigned_varint(out, bytes.size());
     out += bytes;
-    if (wire == ProtoWire::kGroup) codec::append_unsigned_varint(out, tag | static_cast<uint8_t>(ProtoWire::kGroupEnd));
+    if (wire == WireType::kGroup) codec::append_unsigned_varint(out, tag | static_cast<uint8_t>(WireType::kGroupEnd));
     return out;
   }
 };
 
 ProtoValue proto_varint(uint64_t bits) {
-  ProtoValue value{ProtoWire::kVarint, {}};
+  ProtoValue value{WireType::kVarint, {}};
   codec::append_unsigned_varint(value.bytes, bits);
   return value;
 }
@@ -58,8 +57,8 @@ std::optional<ProtoValue> proto_integer_of(ProtoType type, std::string_view text
   else
     bits = number_of_text<int32_t>(text);
   if (!bits) return std::nullopt;
-  if (type == kFixed64 || type == kSfixed64) return ProtoValue{ProtoWire::kFixed64, little_endian_bytes(*bits, 8)};
-  if (type == kFixed32 || type == kSfixed32) return ProtoValue{ProtoWire::kFixed32, little_endian_bytes(*bits, 4)};
+  if (type == kFixed64 || type == kSfixed64) return ProtoValue{WireType::kFixed64, little_endian_bytes(*bits, 8)};
+  if (type == kFixed32 || type == kSfixed32) return ProtoValue{WireType::kFixed32, little_endian_bytes(*bits, 4)};
   return proto_varint(type == kSint32 || type == kSint64 ? zigzag(static_cast<int64_t>(*bits)) : *bits);
 }
 
@@ -134,7 +133,7 @@ class ProtoFromJson {
     ProtoValue packed;
     for (size_t i = 0; i < json.items.size(); ++i) {
       WEIR_TRY(const ProtoValue value, single(field, json.items[i], path.item(i)));
-      if (value.wire == ProtoWire::kDelimited || value.wire == ProtoWire::kGroup)
+      if (value.wire == WireType::kDelimited || value.wire == WireType::kGroup)
         out += value.tagged(field.number);
       else
         packed.bytes += value.bytes;
@@ -161,7 +160,7 @@ class ProtoFromJson {
   Result<ProtoValue> single(const ProtoField& field, const codec::JsonValue& json, const ValuePath& path) {
     if (field.is_message()) {
       WEIR_TRY(std::string bytes, message(file_.messages[field.target], json, path));
-      return ProtoValue{field.type == ProtoType::kGroup ? ProtoWire::kGroup : ProtoWire::kDelimited, std::move(bytes)};
+      return ProtoValue{field.type == ProtoType::kGroup ? WireType::kGroup : WireType::kDelimited, std::move(bytes)};
     }
     if (field.type == ProtoType::kEnum) steps_ += file_.enums[field.target].size();
     if (steps_ > kEncodingStepsMax) return schema::invalid("the value is too complex to encode");
@@ -170,14 +169,14 @@ class ProtoFromJson {
   }
 
   std::optional<ProtoValue> scalar(const ProtoField& field, const codec::JsonValue& json) const {
-    const auto as = [](ProtoWire wire, const std::optional<std::string>& bytes) {
+    const auto as = [](WireType wire, const std::optional<std::string>& bytes) {
       return bytes ? std::optional(ProtoValue{wire, *bytes}) : std::nullopt;
     };
     switch (field.type) {
-      case ProtoType::kDouble: return as(ProtoWire::kFixed64, float_bytes(json, true));
-      case ProtoType::kFloat: return as(ProtoWire::kFixed32, float_bytes(json, false));
-      case ProtoType::kBytes: return as(ProtoWire::kDelimited, base64_bytes(json));
-      case ProtoType::kString: return json.kind == JsonForm::kText ? as(ProtoWire::kDelimited, json.text) : std::nullopt;
+      case ProtoType::kDouble: return as(WireType::kFixed64, float_bytes(json, true));
+      case ProtoType::kFloat: return as(WireType::kFixed32, float_bytes(json, false));
+      case ProtoType::kBytes: return as(WireType::kDelimited, base64_bytes(json));
+      case ProtoType::kString: return json.kind == JsonForm::kText ? as(WireType::kDelimited, json.text) : std::nullopt;
       case ProtoType::kBool: return json.kind == JsonForm::kBool ? std::optional(proto_varint(json.flag ? 1 : 0)) : std::nullopt;
       case ProtoType::kEnum:
         if (json.is_null() && field.type_name == "google.protobuf.NullValue") return proto_varint(0);

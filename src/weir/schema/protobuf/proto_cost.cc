@@ -34,6 +34,13 @@ Result<void> add_proto_ranges(ProtoRanges ranges, int numbers, ExpandedSize& siz
   return size.add(ranges.size() * static_cast<size_t>(numbers));
 }
 
+const pb::FieldDescriptor* field_or_extension(const pb::Descriptor& type, int number) {
+  const pb::FieldDescriptor* field = type.FindFieldByNumber(number);
+  return field != nullptr ? field : type.file()->pool()->FindExtensionByNumber(&type, number);
+}
+
+}  // namespace
+
 std::vector<const pb::Message*> proto_parts_of(const pb::Message& part) {
   const pb::Reflection& reflection = *part.GetReflection();
   std::vector<const pb::FieldDescriptor*> fields;
@@ -47,13 +54,6 @@ std::vector<const pb::Message*> proto_parts_of(const pb::Message& part) {
   }
   return parts;
 }
-
-const pb::FieldDescriptor* field_or_extension(const pb::Descriptor& type, int number) {
-  const pb::FieldDescriptor* field = type.FindFieldByNumber(number);
-  return field != nullptr ? field : type.file()->pool()->FindExtensionByNumber(&type, number);
-}
-
-}  // namespace
 
 Result<void> ProtoCost::add_file(const pb::FileDescriptorProto& file) {
   declaration_count_ = option_messages_ = largest_option_ = 0;

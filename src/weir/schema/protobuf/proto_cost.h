@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
 #include "weir/base/error.h"
 #include "weir/schema/expanded_size.h"
@@ -17,6 +18,9 @@ class UnknownFieldSet;
 }  // namespace google::protobuf
 
 namespace weir::schema {
+
+// The messages directly within a part of a descriptor.
+std::vector<const google::protobuf::Message*> proto_parts_of(const google::protobuf::Message& part);
 
 class ProtoCost {
  public:

@@ -41,6 +41,25 @@ enum class ProtoType : uint8_t {
   kSint64
 };
 
+// The lowest three bits of a tag.
+enum class WireType : uint8_t { kVarint, kFixed64, kDelimited, kGroup, kGroupEnd, kFixed32 };
+
+constexpr WireType wire_type_of(ProtoType type) {
+  switch (type) {
+    case ProtoType::kDouble:
+    case ProtoType::kFixed64:
+    case ProtoType::kSfixed64: return WireType::kFixed64;
+    case ProtoType::kFloat:
+    case ProtoType::kFixed32:
+    case ProtoType::kSfixed32: return WireType::kFixed32;
+    case ProtoType::kString:
+    case ProtoType::kBytes:
+    case ProtoType::kMessage: return WireType::kDelimited;
+    case ProtoType::kGroup: return WireType::kGroup;
+    default: return WireType::kVarint;
+  }
+}
+
 // Types with the same result have the same encoding, and may replace each other.
 ProtoType proto_type_group(ProtoType type);
 

@@ -18,8 +18,6 @@
 namespace weir::schema {
 namespace {
 
-enum class WireType : uint8_t { kVarint, kFixed64, kDelimited, kGroup, kGroupEnd, kFixed32 };
-
 // One occurrence of a field. A field that does not occur has the value WireValue{}.
 struct WireValue {
   uint64_t bits = 0;
@@ -34,22 +32,6 @@ struct WireFields {
   WireValues all(int32_t number) const { return known.contains(number) ? WireValues(known.at(number)) : WireValues(); }
   WireValue last(int32_t number) const { return known.contains(number) ? known.at(number).back() : WireValue{}; }
 };
-
-WireType wire_type_of(ProtoType type) {
-  switch (type) {
-    case ProtoType::kDouble:
-    case ProtoType::kFixed64:
-    case ProtoType::kSfixed64: return WireType::kFixed64;
-    case ProtoType::kFloat:
-    case ProtoType::kFixed32:
-    case ProtoType::kSfixed32: return WireType::kFixed32;
-    case ProtoType::kString:
-    case ProtoType::kBytes:
-    case ProtoType::kMessage: return WireType::kDelimited;
-    case ProtoType::kGroup: return WireType::kGroup;
-    default: return WireType::kVarint;
-  }
-}
 
 // Reads the value after `tag`. Invalid input fails `in`.
 WireValue read_wire_value(Reader& in, uint32_t tag, size_t depth) {

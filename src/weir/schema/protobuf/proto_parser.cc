@@ -88,16 +88,7 @@ Result<void> check_proto_limits(const pb::Message& part, size_t& ranges) {
     if (static_cast<size_t>(option->name_size()) > kDepthMax || static_cast<size_t>(brackets) > kOptionBracketsMax)
       return nested_too_deeply();
   }
-  const pb::Reflection& reflection = *part.GetReflection();
-  std::vector<const pb::FieldDescriptor*> fields;
-  reflection.ListFields(part, &fields);
-  for (const pb::FieldDescriptor* field : fields) {
-    if (field->message_type() == nullptr) continue;
-    if (!field->is_repeated()) WEIR_CHECK(check_proto_limits(reflection.GetMessage(part, field), ranges));
-    for (int i = 0; field->is_repeated() && i < reflection.FieldSize(part, field); ++i) {
-      WEIR_CHECK(check_proto_limits(reflection.GetRepeatedMessage(part, field, i), ranges));
-    }
-  }
+  for (const pb::Message* inner : proto_parts_of(part)) WEIR_CHECK(check_proto_limits(*inner, ranges));
   return {};
 }
 

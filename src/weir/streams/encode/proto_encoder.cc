@@ -20,6 +20,7 @@ using columnar::Value;
 using schema::ProtoField;
 using schema::ProtoMessage;
 using schema::ProtoType;
+using schema::WireType;
 
 std::string_view derived_proto_type(TypeKind kind) {
   switch (kind) {
@@ -36,19 +37,7 @@ std::string_view derived_proto_type(TypeKind kind) {
 }
 
 uint64_t proto_tag_of(const ProtoField& field) {
-  const auto tag = [&](uint64_t wire_type) { return (static_cast<uint64_t>(field.number) << 3) | wire_type; };
-  switch (field.type) {
-    case ProtoType::kDouble:
-    case ProtoType::kFixed64:
-    case ProtoType::kSfixed64: return tag(1);
-    case ProtoType::kString:
-    case ProtoType::kBytes:
-    case ProtoType::kMessage: return tag(2);
-    case ProtoType::kFloat:
-    case ProtoType::kFixed32:
-    case ProtoType::kSfixed32: return tag(5);
-    default: return tag(0);
-  }
+  return (static_cast<uint64_t>(field.number) << 3) | std::to_underlying(wire_type_of(field.type));
 }
 
 Result<void> append_proto_integer(std::string& out, const ProtoField& field, int64_t number) {
@@ -60,8 +49,8 @@ Result<void> append_proto_integer(std::string& out, const ProtoField& field, int
       (is_uint64 && number < 0))
     return unwritable(fmt::format("{} is out of range for {}", number, field.type_name));
   const auto bits = static_cast<uint64_t>(number);
-  if (const uint64_t wire_type = proto_tag_of(field) & 7; wire_type != 0)
-    append_little_endian(out, bits, wire_type == 1 ? sizeof(uint64_t) : sizeof(uint32_t));
+  if (const WireType wire_type = wire_type_of(type); wire_type != WireType::kVarint)
+    append_little_endian(out, bits, wire_type == WireType::kFixed64 ? sizeof(uint64_t) : sizeof(uint32_t));
   else
     append_unsigned_varint(out, type == ProtoType::kSint32 || type == ProtoType::kSint64 ? zigzag(number) : bits);
   return {};
