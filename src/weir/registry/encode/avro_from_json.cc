@@ -10,7 +10,7 @@
 #include "weir/codec/append_varint.h"
 #include "weir/registry/encode/encode.h"
 #include "weir/registry/encode/json_scalars.h"
-#include "weir/schema/avro/avro_defaults.h"
+#include "weir/schema/avro/avro_schema.h"
 #include "weir/schema/value_text.h"
 
 namespace weir::registry {

@@ -1,5 +1,4 @@
-#include "weir/schema/avro/avro_defaults.h"
-
+// Converts the default of an Avro field from JSON to the binary encoding.
 #include <algorithm>
 #include <bit>
 #include <charconv>
@@ -8,6 +7,7 @@
 #include "weir/base/utf8.h"
 #include "weir/codec/append_varint.h"
 #include "weir/codec/nested_json.h"
+#include "weir/schema/avro/avro_schema.h"
 #include "weir/schema/limits.h"
 
 namespace weir::schema {

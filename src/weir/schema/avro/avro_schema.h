@@ -83,6 +83,10 @@ Result<AvroSchema> parse_avro(std::string_view text, std::span<const Reference> 
 // The reasons why `reader` cannot read all values of `writer`, by the specification's rules of schema resolution.
 std::vector<std::string> avro_incompatibilities(const AvroSchema& reader, const AvroSchema& writer);
 
+// Appends the default of a field in the binary encoding. Returns false and appends nothing if the field has no valid default.
+// A default can include those of nested fields, so each value and each byte is subtracted from `steps_left`.
+bool append_avro_default(const AvroSchema& schema, const AvroField& field, std::string& out, size_t& steps_left);
+
 // One value in Avro's binary encoding, which must fill `payload`, as JSON for people (docs/decoding.md).
 Result<std::string> avro_to_json(const AvroSchema& schema, std::string_view payload);
 // The same for a value of `schema.types[type]` within a larger payload, whose values share `bytes_left`. What was written is

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "weir/schema/avro/avro_defaults.h"
 #include "weir/schema/limits.h"
 #include "weir/streams/decode/avro_reader.h"
 

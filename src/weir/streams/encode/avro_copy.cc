@@ -8,7 +8,6 @@
 
 #include "weir/base/reader.h"
 #include "weir/codec/append_varint.h"
-#include "weir/schema/avro/avro_defaults.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
 #include "weir/streams/encode/data_encoder.h"

@@ -8,7 +8,6 @@
 #include "weir/codec/append_varint.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/time/infinity.h"
-#include "weir/schema/avro/avro_defaults.h"
 #include "weir/schema/avro/avro_schema.h"
 #include "weir/schema/limits.h"
 #include "weir/streams/encode/data_encoder.h"
