@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "weir/codec/json.h"
+#include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
 
 namespace weir::streams {
@@ -30,10 +30,7 @@ class StoredReaderObject {
  public:
   explicit StoredReaderObject(const codec::JsonValue& object) : object_(object) {}
 
-  const codec::JsonValue& operator[](std::string_view name) const {
-    const codec::JsonValue* const found = object_.field(name);
-    return found != nullptr ? *found : none_;
-  }
+  const codec::JsonValue& operator[](std::string_view name) const { return codec::member_or_null(object_, name); }
   template <typename Number>
   Number number(std::string_view name, int64_t otherwise = 0) const {
     return static_cast<Number>((*this)[name].whole.value_or(otherwise));
@@ -46,7 +43,6 @@ class StoredReaderObject {
 
  private:
   const codec::JsonValue& object_;
-  codec::JsonValue none_;
 };
 
 ReaderMember parse_reader_member(const StoredReaderObject& field) {

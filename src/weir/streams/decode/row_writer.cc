@@ -9,6 +9,7 @@
 #include "weir/columnar/json/json_nulls.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/json/json_value.h"
+#include "weir/schema/value_text.h"
 #include "weir/streams/decode/change_event.h"
 #include "weir/streams/decode/json_members.h"
 #include "weir/streams/record_format.h"
@@ -19,10 +20,7 @@ namespace {
 
 std::string field_excerpt(std::string_view value) {
   constexpr size_t kExcerptBytesMax = 60;
-  if (!is_utf8_field(value)) return "invalid UTF-8";
-  size_t size = std::min(value.size(), kExcerptBytesMax);
-  while (size < value.size() && (static_cast<uint8_t>(value[size]) & 0xc0) == 0x80) --size;
-  return fmt::format("{}{}", value.substr(0, size), size < value.size() ? "..." : "");
+  return is_utf8_field(value) ? schema::shortened(value, kExcerptBytesMax) : "invalid UTF-8";
 }
 
 // The placeholder as a string, as bytes, and in arrays of strings, UUIDs and integers.

@@ -1,7 +1,6 @@
 #include "weir/streams/decode/schema_columns.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <set>
@@ -9,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/columnar/numeric.h"
@@ -58,8 +58,7 @@ Type sql_type_of_connect(const codec::JsonValue& type) {
   using enum TypeKind;
   if (const codec::JsonValue* const items = type.field("items")) return sql_array_or_jsonb(sql_type_of_connect(*items));
   const std::string_view digits = connect_attribute(type.field("parameters"), "connect.decimal.precision");
-  int32_t precision = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), precision);
+  const auto precision = parse_prefix<int32_t>(digits);
   if (const auto logical = sql_type_of_logical(encoding_of_connect_type(type), precision, connect_attribute(&type, "name")))
     return *logical;
   constexpr std::pair<std::string_view, TypeKind> kPlainTypes[] = {
@@ -192,8 +191,7 @@ Type sql_type_of_json(schema::JsonShapes& shapes, const schema::JsonShape& shape
   using enum TypeKind;
   if (shape.type == "array" && shape.items != nullptr && !is_element)
     return sql_array_or_jsonb(sql_type_of_json(shapes, shapes.shape(*shape.items), true));
-  int32_t precision = 0;
-  std::from_chars(shape.precision.data(), shape.precision.data() + shape.precision.size(), precision);
+  const auto precision = parse_prefix<int32_t>(shape.precision);
   if (const auto logical = sql_type_of_logical(json_shape_encoding(shape), precision, shape.connect_name)) return *logical;
   if (shape.type == "boolean") return {kBoolean};
   if (shape.type == "integer") return {kBigint};

@@ -9,6 +9,7 @@
 #include "weir/record/sequence.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/sink/outbox_notes.h"
+#include "weir/streams/sink/output_notes.h"
 
 namespace weir::streams {
 namespace {
@@ -65,9 +66,10 @@ void BatchOutbox::begin(uint64_t epoch, TimestampMs now) {
   epoch_ = epoch;
   now_ = now;
   has_writer_update_ = false;
+  OutputNotes output_notes(metadata_);
   for (const Acknowledgement& one : std::exchange(acknowledged_, {})) {
     erase_batch(one.number);
-    if (one.next_offset >= Offset(0)) update_safe_offset(one.partition, one.next_offset);
+    if (one.next_offset >= Offset(0)) output_notes.set_safe_offset(one.partition, one.next_offset);
   }
   const bool has_small_batches = writer_ && bytes_in_flight_ < batches_.size() * writer_->batch_bytes / 4;
   is_writer_behind_ =
@@ -78,14 +80,9 @@ void BatchOutbox::begin(uint64_t epoch, TimestampMs now) {
   const bool is_other_topic = topic() != writer_->topic;
   metadata_.put(kSinkTopicNote, uuid_bytes(writer_->topic));
   if (metadata_.find(kForeignProducerNote)) metadata_.erase(kForeignProducerNote);
-  for (size_t i = 0; i < writer_->ends.size(); ++i) update_safe_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
+  for (size_t i = 0; i < writer_->ends.size(); ++i)
+    output_notes.set_safe_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
   reassign_sequences(is_other_topic);
-}
-
-void BatchOutbox::update_safe_offset(PartitionIndex partition, Offset offset) {
-  const std::string note = safe_offset_note(partition);
-  const std::string value = big_endian(offset.value());
-  if (metadata_.find(note) != std::string_view(value)) metadata_.put(note, value);
 }
 
 // Assigns the batches in flight to the new producer. They get new numbers, so they wait for the next durable epoch.

@@ -115,7 +115,6 @@ class BatchOutbox final : public Outbox {
   void erase_batch(uint64_t number);
   void reassign_sequences(bool repartitions);
   void append_records_of(ByteView batch);
-  void update_safe_offset(PartitionIndex partition, Offset offset);
 
   Table waiting_;
   Table batches_;

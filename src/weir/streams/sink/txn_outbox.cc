@@ -4,6 +4,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/sink/outbox_notes.h"
+#include "weir/streams/sink/output_notes.h"
 
 namespace weir::streams {
 namespace {
@@ -33,11 +34,7 @@ void TxnOutbox::begin(uint64_t epoch, TimestampMs now) {
   now_ = now;
   has_writer_update_ = false;
   is_erasing_ = std::exchange(is_committed_, false);
-  for (const auto& [partition, end] : std::exchange(committed_ends_, {})) {
-    const std::string key = safe_offset_note(partition);
-    const std::string row = big_endian(end.value());
-    if (metadata_.find(key) != std::string_view(row)) metadata_.put(key, row);
-  }
+  for (const auto& [partition, end] : std::exchange(committed_ends_, {})) OutputNotes(metadata_).set_safe_offset(partition, end);
   if (next_writer_) {
     const Writer writer = *std::exchange(next_writer_, std::nullopt);
     metadata_.put(kSinkWriterNote, uuid_bytes(writer.id) + uuid_bytes(writer.topic));

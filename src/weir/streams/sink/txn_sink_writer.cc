@@ -1,10 +1,10 @@
 #include "weir/streams/sink/txn_sink_writer.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/parse_prefix.h"
 #include "weir/base/sink_id.h"
 #include "weir/client/admin.h"
 #include "weir/streams/job/durable_epoch.h"
@@ -29,12 +29,6 @@ PartitionIndex first_partition() { return PartitionIndex(0); }
 bool is_transaction_fenced(ErrorCode code) {
   return code == ErrorCode::kProducerFenced || code == ErrorCode::kInvalidProducerEpoch || code == ErrorCode::kInvalidTxnState ||
          code == ErrorCode::kInvalidProducerIdMapping || code == ErrorCode::kTransactionAbortable;
-}
-
-uint64_t number_in(std::string_view text) {
-  uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
 }
 
 }  // namespace
@@ -169,7 +163,7 @@ Task<Result<bool>> TxnSinkWriter::is_committed(std::string id, uint64_t number, 
     const auto found = co_await client::ask_coordinator<client::CommittedOffsets>(cluster_, id, patience, fetch);
     if (found) {
       const auto position = found->find(key);
-      co_return position != found->end() && number_in(position->second.metadata) >= number;
+      co_return position != found->end() && parse_prefix<uint64_t>(position->second.metadata) >= number;
     }
     if (found.error().code() != ErrorCode::kUnstableOffsetCommit) co_return fail(found.error());
     WEIR_CO_CHECK(co_await cluster_.back_off(attempt, found.error(), patience));
