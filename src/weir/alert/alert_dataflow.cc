@@ -41,13 +41,6 @@ std::vector<streams::SourceDefinition> inputs_of(const streams::PlanNode& plan, 
   return found;
 }
 
-std::vector<columnar::SchemaPtr> schemas_of(const std::vector<streams::SourceDefinition>& inputs) {
-  std::vector<columnar::SchemaPtr> schemas;
-  schemas.reserve(inputs.size());
-  for (const streams::SourceDefinition& input : inputs) schemas.push_back(input.schema);
-  return schemas;
-}
-
 // Alerts with equal results have the same event time.
 std::set<std::string> time_columns_of(const std::vector<streams::SourceDefinition>& inputs) {
   std::set<std::string> columns;
@@ -72,7 +65,7 @@ AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::S
       has_event_time_(inputs_.empty() || !time_columns_of(inputs_).empty()),
       filter_(*definition_.plan),
       rows_(inputs_),
-      view_rows_(schemas_of(inputs_)),
+      view_rows_(inputs_),
       tracker_(definition_),
       metadata_("notes", streams::Table::Order::kHashed),
       clock_(metadata_, longest_delay_us(inputs_)),

@@ -26,10 +26,7 @@ Result<void> convert_view_change(const InputMappings& inputs, std::string_view k
                                  streams::Table& into) {
   WEIR_TRY(std::string mapped, inputs.at(static_cast<size_t>(time_of(key))).project(key.substr(kTimeBytes)));
   mapped.insert(0, key.substr(0, kTimeBytes));
-  if (const int64_t sum = find_metadata(into, mapped).value_or(0) + time_of(weight); sum != 0)
-    put_metadata(into, mapped, sum);
-  else
-    into.erase(mapped);
+  add_to_sum(into, mapped, time_of(weight));
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "weir/alert/metadata_table.h"
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
@@ -165,21 +166,15 @@ void TickRows::defer(std::span<const RowPosition> rows) {
 
 std::optional<TimestampUs> TickRows::first_deferred_tick() const {
   TimestampUs first = later_.empty() ? INT64_MAX : std::ranges::min(later_, {}, &RowPosition::time).time;
-  deferred_.scan({}, [&](std::string_view key, std::string_view) {
-    first = std::min(first, time_of(key));
-    return false;
-  });
+  if (const auto entry = first_entry(deferred_)) first = std::min(first, time_of(entry->key));
   return first != streams::kNoTime && first < INT64_MAX - kTickUs ? std::optional(tick_of(first)) : std::nullopt;
 }
 
 std::optional<TimestampUs> TickRows::next() const {
   std::optional<TimestampUs> tick;
   if (taken_ < due_.size()) tick = due_[taken_].time;
-  deferred_.scan({}, [&](std::string_view key, std::string_view) {
-    const TimestampUs time = time_of(key);
-    if (time < until_) tick = std::min(tick.value_or(INT64_MAX), tick_of(time));
-    return false;
-  });
+  if (const auto entry = first_entry(deferred_); entry && time_of(entry->key) < until_)
+    tick = std::min(tick.value_or(INT64_MAX), tick_of(time_of(entry->key)));
   return tick;
 }
 

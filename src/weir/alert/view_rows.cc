@@ -9,8 +9,8 @@
 
 namespace weir::alert {
 
-ViewRows::ViewRows(std::vector<columnar::SchemaPtr> schemas)
-    : schemas_(std::move(schemas)), buffered_("view changes", streams::Table::Order::kSorted) {}
+ViewRows::ViewRows(const std::vector<streams::SourceDefinition>& inputs)
+    : inputs_(inputs), buffered_("view changes", streams::Table::Order::kSorted) {}
 
 void ViewRows::add(size_t input, const columnar::Batch& delta) {
   batches_.push_back({input, delta});
@@ -34,7 +34,7 @@ std::optional<TickRows::Chunk> ViewRows::take_buffered() {
     const auto from = static_cast<size_t>(time_of(key));
     if (builder && (builder->is_full() || from != input)) return false;
     input = from;
-    if (!builder) builder.emplace(schemas_[input]);
+    if (!builder) builder.emplace(inputs_[input].schema);
     const Result<void> read = read_row(key.substr(kTimeBytes), *builder, time_of(weight));
     WEIR_ASSERT(read, read.error().message());  // the epoch log verifies what it stores
     keys.emplace_back(key);
@@ -53,12 +53,7 @@ void ViewRows::end() {
       key.clear();
       append_time(key, static_cast<int64_t>(chunk.input));
       append_row(key, chunk.rows, row);
-      const int64_t weight = find_metadata(buffered_, key).value_or(0) + chunk.rows.weight(row);
-      if (weight == 0) {
-        buffered_.erase(key);
-      } else {
-        put_metadata(buffered_, key, weight);
-      }
+      add_to_sum(buffered_, key, chunk.rows.weight(row));
     }
   }
 }

@@ -17,8 +17,8 @@ namespace weir::alert {
 
 class ViewRows {
  public:
-  // `schemas` is indexed by input.
-  explicit ViewRows(std::vector<columnar::SchemaPtr> schemas);
+  // `inputs` must outlive this object.
+  explicit ViewRows(const std::vector<streams::SourceDefinition>& inputs);
 
   void add(size_t input, const columnar::Batch& delta);
   void set_limit(size_t bytes) { bytes_max_ = bytes; }
@@ -33,7 +33,7 @@ class ViewRows {
  private:
   std::optional<TickRows::Chunk> take_buffered();
 
-  std::vector<columnar::SchemaPtr> schemas_;
+  const std::vector<streams::SourceDefinition>& inputs_;
   std::deque<TickRows::Chunk> batches_;  // the changes added in this epoch
   size_t added_bytes_ = 0;               // what they would need in the table
   size_t bytes_max_ = SIZE_MAX;

@@ -7,6 +7,7 @@
 #include "weir/alert/delivery/domain_name.h"
 #include "weir/base/loopback.h"
 #include "weir/base/text.h"
+#include "weir/codec/percent.h"
 
 namespace weir::alert {
 namespace {
@@ -170,11 +171,8 @@ Result<void> add_reply_to(std::string_view address, Message& message) {
 }
 
 Result<void> add_unsubscribe_url(std::string_view url, Message& message) {
-  std::string encoded;
-  for (const char c : trim(url, " ")) {
-    const bool is_plain = is_printable(c) && !std::string_view(" <>\"").contains(c);
-    encoded += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
-  }
+  constexpr std::string_view kKept = "!#$%&'()*+,-./:;=?@[\\]^_`{|}~";  // all punctuation except <, > and "
+  const std::string encoded = codec::percent_encoded(trim(url, " "), kKept);
   if (encoded.size() > kUnsubscribeUrlBytesMax)
     return fail(ErrorCode::kInvalidArgument, fmt::format("unsubscribe_url is longer than {} bytes", kUnsubscribeUrlBytesMax));
   if (!encoded.starts_with("https://") || encoded.starts_with("https:///") || parts_of(encoded).host.empty())

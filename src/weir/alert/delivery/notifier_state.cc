@@ -29,10 +29,7 @@ std::optional<std::string> converted_key(const Row& row, const Definition& now) 
     const columnar::Field& field = now.plan->schema->fields[column];
     const columnar::Value* const value = find_value(row, field.name);
     if (value == nullptr) return std::nullopt;
-    const auto is_integer = [](const columnar::Type& type) {
-      return type.kind >= columnar::TypeKind::kSmallint && type.kind <= columnar::TypeKind::kBigint;
-    };
-    if (value->type != field.type && !(is_integer(value->type) && is_integer(field.type))) return std::nullopt;
+    if (value->type != field.type && !(is_integer(value->type.kind) && is_integer(field.type.kind))) return std::nullopt;
     columnar::append_key(key, columnar::Value{field.type, value->datum});
   }
   return key;

@@ -147,12 +147,10 @@ Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest requ
 }
 
 Task<Result<TransferRequest>> Sender::State::prepare_mail(Message message) {
-  Result<std::string> secret = co_await password();
-  if (!secret) co_return fail(secret.error());
-  Result<std::string> certificates = co_await ca_certificates();
-  if (!certificates) co_return fail(certificates.error());
-  Result<TransferRequest> request = mail_request(message, options, std::move(*secret), env.clock.wall_ms() * 1000);
-  if (request) request->ca_certificates = std::move(*certificates);
+  WEIR_CO_TRY(std::string secret, co_await password());
+  WEIR_CO_TRY(std::string certificates, co_await ca_certificates());
+  Result<TransferRequest> request = mail_request(message, options, std::move(secret), env.clock.wall_ms() * 1000);
+  if (request) request->ca_certificates = std::move(certificates);
   co_return request;
 }
 

@@ -36,10 +36,7 @@ std::string part_of(const Url& url, CURLUPart part, unsigned flags = 0) {
 std::string printable(std::string_view text) {
   std::string result(truncate_text(text, kReplyBytesMax));
   while (!result.empty() && (result.back() == '\r' || result.back() == '\n' || result.back() == ' ')) result.pop_back();
-  for (char& c : result) {
-    if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  return result;
+  return one_line(std::move(result));
 }
 
 long milliseconds(Duration duration) { return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count(); }

@@ -261,12 +261,12 @@ std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::str
   }
   KeyHistory history{.fired = known.fired};
   if (known.fired != kNoTime && mark_at(kNoCooldown + std::string(key)).fired == known.fired) history.fired = kLongAgo;
-  if (tick > replay_end_ || has_mark_with(kTrackedRow + std::string(key))) return history;
+  if (tick > replay_end_ || first_entry(marks_, kTrackedRow + std::string(key))) return history;
   history.is_notified = tick <= known.notified_until || tick < find_metadata(metadata_, kEvictedKey).value_or(kNoTime);
   // A snapshot does not record when its rows appeared.
   if (replay_end_ == kForever) history.waiting_since = known.waiting_since;
   if (history.is_notified || known.waiting_since != kNoTime) return history;
-  history.is_notified = has_mark_with(kPresentRow + std::string(key));
+  history.is_notified = first_entry(marks_, kPresentRow + std::string(key)).has_value();
   return history;
 }
 
@@ -287,15 +287,6 @@ void Inheritance::pass_rows_to(KeyTracker& tracker) {
 
 void Inheritance::end_cooldown(const std::string& key, TimestampUs fired) {
   if (generation_ > 0 && fired <= replay_end_) merge(kNoCooldown + key, {.fired = fired});
-}
-
-bool Inheritance::has_mark_with(std::string_view prefix) const {
-  bool is_found = false;
-  marks_.scan(prefix, [&](std::string_view storage_key, std::string_view) {
-    is_found = storage_key.starts_with(prefix);
-    return false;
-  });
-  return is_found;
 }
 
 Inheritance::Mark Inheritance::mark_at(std::string_view storage_key) const {

@@ -71,7 +71,6 @@ class Inheritance {
   using Identity = std::vector<std::optional<std::string>>;
   class Importer;
 
-  bool has_mark_with(std::string_view prefix) const;
   Mark mark_at(std::string_view storage_key) const;
   void merge(std::string_view storage_key, const Mark& mark);
   void set_replay_end(TimestampUs time);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "weir/alert/firing/row_pairing.h"
+#include "weir/alert/metadata_table.h"
 #include "weir/alert/tick.h"
 #include "weir/base/assert.h"
 
@@ -52,13 +53,8 @@ std::optional<KeyRows::Entry> KeyRows::find(std::string_view key, const FiringKe
 }
 
 std::optional<KeyRows::Entry> KeyRows::oldest(std::string_view key, bool has_fired) const {
-  const std::string prefix = queue_prefix(key, has_fired);
-  std::optional<Entry> found;
-  rows_.scan(prefix, [&](std::string_view storage_key, std::string_view row) {
-    if (storage_key.starts_with(prefix)) found = queue_entry(storage_key, row);
-    return false;
-  });
-  return found;
+  const std::optional<TableEntry> first = first_entry(rows_, queue_prefix(key, has_fired));
+  return first ? std::optional(queue_entry(first->key, first->row)) : std::nullopt;
 }
 
 void KeyRows::for_each(FunctionRef<void(std::string_view, const Entry&)> visit) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "weir/alert/metadata_table.h"
 #include "weir/alert/tick.h"
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
@@ -175,20 +176,12 @@ void KeyTracker::adopt(const std::string& key, const std::vector<FiringRecord>& 
 }
 
 std::optional<TimestampUs> KeyTracker::next_timer() const {
-  std::optional<TimestampUs> end;
-  timers_.scan({}, [&](std::string_view key, std::string_view) {
-    end = time_of(key);
-    return false;
-  });
-  return end;
+  const std::optional<TableEntry> timer = first_entry(timers_);
+  return timer ? std::optional(time_of(timer->key)) : std::nullopt;
 }
 
 void KeyTracker::expire_next_timer() {
-  std::string key;
-  timers_.scan({}, [&](std::string_view timer, std::string_view) {
-    key = timer.substr(kTimeBytes);
-    return false;
-  });
+  const std::string key(first_entry(timers_).value().key.substr(kTimeBytes));
   const KeyState before = state_of(key);
   const FiringKey firing{before.appeared, before.id};
   const KeyStep next = step(before, KeyEvent::kTimerExpired, before.expires_at, times_);
@@ -254,12 +247,8 @@ std::string KeyTracker::row_of(std::string_view key, const FiringKey& firing) co
 
 // An encoded row is never empty, because every plan has a column.
 std::string KeyTracker::row_of(std::string_view key) const {
-  std::string row;
-  rows_.scan(key, [&](std::string_view storage_key, std::string_view) {
-    if (storage_key.starts_with(key)) row = storage_key.substr(key.size());
-    return false;
-  });
-  return row;
+  const std::optional<TableEntry> first = first_entry(rows_, key);
+  return first ? std::string(first->key.substr(key.size())) : std::string();
 }
 
 }  // namespace weir::alert
