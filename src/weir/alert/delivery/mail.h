@@ -1,4 +1,4 @@
-// Builds an alert's e-mail (RFC 5322, MIME). Performs no I/O.
+// Builds an alert's e-mail (RFC 5322, MIME) and classifies the server's response. Performs no I/O.
 //
 // Invariants:
 // - Lines have at most 78 bytes, unless an address or the unsubscribe URL is longer.
@@ -37,5 +37,8 @@ std::string mail_text(const Message& message, const Address& from, TimestampUs s
 
 // Errors: kInvalidArgument for an invalid message; kInvalidConfig for invalid options.
 Result<TransferRequest> mail_request(const Message& message, const SenderOptions& options, std::string password, TimestampUs now);
+
+// Decides whether a failure is about the message, the account or the server. Only a failure of the message is permanent.
+SendOutcome mail_outcome(const TransferResult& result);
 
 }  // namespace weir::alert

@@ -1,7 +1,6 @@
-#include "weir/alert/delivery/mail_outcome.h"
-
 #include <gtest/gtest.h>
 
+#include "weir/alert/delivery/mail.h"
 #include "weir/alert/delivery/mail_backoff.h"
 
 namespace weir::alert {

@@ -7,7 +7,6 @@
 #include "weir/alert/delivery/libcurl.h"
 #include "weir/alert/delivery/mail.h"
 #include "weir/alert/delivery/mail_backoff.h"
-#include "weir/alert/delivery/mail_outcome.h"
 #include "weir/alert/delivery/transfer.h"
 #include "weir/alert/delivery/webhook.h"
 #include "weir/http/outbound_dialer.h"

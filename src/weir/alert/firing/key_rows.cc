@@ -1,8 +1,12 @@
 #include "weir/alert/firing/key_rows.h"
 
+#include <algorithm>
+#include <map>
+#include <numeric>
+#include <span>
 #include <utility>
 
-#include "weir/alert/firing/row_pairing.h"
+#include "weir/alert/delivery/report.h"
 #include "weir/alert/metadata_table.h"
 #include "weir/alert/tick.h"
 #include "weir/base/assert.h"
@@ -16,6 +20,57 @@ std::string queue_prefix(std::string_view key, bool has_fired) { return std::str
 
 KeyRows::Entry queue_entry(std::string_view storage_key, std::string_view row) {
   return {parse_firing_key(storage_key), std::string(row), storage_key[storage_key.size() - kFiringKeyBytes - 1] != 0};
+}
+
+// As text, so that a column may have changed its type.
+using RowSignature = std::vector<std::optional<std::string>>;
+
+RowSignature row_signature(const Row& row, const columnar::Schema& schema, std::span<const size_t> columns) {
+  RowSignature signature;
+  for (const size_t column : columns) {
+    const columnar::Value* const value = find_value(row, schema.fields[column].name);
+    signature.push_back(value == nullptr || value->is_null() ? std::nullopt : std::optional(text_of(*value)));
+  }
+  return signature;
+}
+
+// Decides which rows of a key are the same before and after a change, or an edit of the alert.
+// Returns pairs of indexes into `before` and `after`. `after` has the columns of `definition`, which are found in `before` by
+// name. Rows are the same if they agree in the row key. If that is unknown or missing, as many rows as possible are paired, the
+// most similar ones first.
+std::vector<std::pair<size_t, size_t>> pair_rows(const Definition& definition, const std::vector<Row>& before,
+                                                 const std::vector<Row>& after) {
+  if (before.empty() || after.empty()) return {};
+  const columnar::Schema& schema = *definition.plan->schema;
+  const auto is_missing = [&](size_t column) { return find_value(before.front(), schema.fields[column].name) == nullptr; };
+  std::vector<size_t> columns = definition.row_key.value_or(std::vector<size_t>());
+  const bool is_exact = !columns.empty() && std::ranges::none_of(columns, is_missing);
+  if (!is_exact) {
+    // Texts and leading columns tend to name a row, and the others to measure it.
+    columns.resize(schema.fields.size());
+    std::iota(columns.begin(), columns.end(), 0);
+    std::erase_if(columns, is_missing);
+    std::ranges::sort(columns, {}, [&](size_t column) {
+      return std::pair(schema.fields[column].type.kind != columnar::TypeKind::kText, column);
+    });
+  }
+  std::vector<std::pair<size_t, size_t>> pairs;
+  std::vector<bool> is_old_paired(before.size());
+  std::vector<bool> is_new_paired(after.size());
+  for (;; columns.pop_back()) {
+    std::map<RowSignature, std::vector<size_t>> unpaired;
+    for (size_t i = before.size(); i-- > 0;) {
+      if (!is_old_paired[i]) unpaired[row_signature(before[i], schema, columns)].push_back(i);
+    }
+    for (size_t i = 0; i < after.size(); ++i) {
+      const auto same = is_new_paired[i] ? unpaired.end() : unpaired.find(row_signature(after[i], schema, columns));
+      if (same == unpaired.end() || same->second.empty()) continue;
+      pairs.emplace_back(same->second.back(), i);
+      is_old_paired[same->second.back()] = is_new_paired[i] = true;
+      same->second.pop_back();
+    }
+    if (is_exact || pairs.size() == std::min(before.size(), after.size())) return pairs;
+  }
 }
 
 }  // namespace
