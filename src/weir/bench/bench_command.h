@@ -17,7 +17,6 @@ using command::OnInterrupt;
 using command::OptionList;
 using command::Progress;
 using command::report;
-using command::run_client;
 using command::with_cluster;
 using runtime::Task;
 

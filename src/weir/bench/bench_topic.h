@@ -6,9 +6,6 @@
 
 namespace weir::bench {
 
-using command::ClientContext;
-using runtime::Task;
-
 struct BenchTopic {
   client::TopicPtr topic;
   bool is_ours = false;  // made for this run: deleted after it

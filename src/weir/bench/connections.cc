@@ -8,12 +8,8 @@
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/own_connection.h"
 #include "weir/command/json_text.h"
-#include "weir/command/own_process.h"
 
 namespace weir::bench {
-
-using command::kUsage;
-using command::make_room_for_connections;
 
 namespace {
 
@@ -118,14 +114,7 @@ Task<Result<void>> hold_connections(ClientContext& context, ConnectionsArgs args
   co_return Result<void>();
 }
 
-int bench_connections(const ConnectionsArgs& args) {
-  const Result<void> room = make_room_for_connections(args.count);
-  if (!room) {
-    report(room.error());
-    return kUsage;
-  }
-  return run_client(args, args.cluster, &hold_connections, OnInterrupt::kStop);
-}
+int bench_connections(const ConnectionsArgs& args) { return run_with_connections(args.count, args, &hold_connections); }
 
 void declare_connections(OptionList& options, ConnectionsArgs& args) {
   options.cluster(args.cluster);

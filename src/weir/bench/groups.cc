@@ -8,16 +8,14 @@
 #include "weir/bench/bench_command.h"
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/group_member.h"
+#include "weir/bench/own_connection.h"
 #include "weir/client/admin_groups.h"
 #include "weir/command/json_text.h"
-#include "weir/command/own_process.h"
 #include "weir/command/table.h"
 
 namespace weir::bench {
 
 using command::Table;
-using command::kUsage;
-using command::make_room_for_connections;
 
 namespace {
 
@@ -217,12 +215,7 @@ Task<Result<void>> run_bench_groups(ClientContext& context, GroupsArgs args) {
 }
 
 int bench_groups(const GroupsArgs& args) {
-  const Result<void> room = make_room_for_connections(uint64_t{args.members} + args.rounds);
-  if (!room) {
-    report(room.error());
-    return kUsage;
-  }
-  return run_client(args, args.cluster, &run_bench_groups, OnInterrupt::kStop);
+  return run_with_connections(uint64_t{args.members} + args.rounds, args, &run_bench_groups);
 }
 
 void declare_groups(OptionList& options, GroupsArgs& args) {

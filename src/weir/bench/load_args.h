@@ -46,9 +46,4 @@ struct LoadArgs {
   uint64_t bytes_min = 1;
 };
 
-// Declares the cluster options, the topic and --pid.
-void declare_target_options(OptionList& options, LoadArgs& into);
-void declare_producer_options(OptionList& options, LoadArgs& into);
-void declare_consumer_options(OptionList& options, LoadArgs& into);
-
 }  // namespace weir::bench

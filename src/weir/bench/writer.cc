@@ -14,7 +14,6 @@ LoadWriter::LoadWriter(Shared shared, uint32_t index, uint32_t count)
       executor_(shared_.context.env.executor),
       index_(index),
       count_(count),
-      current_(index),
       tasks_(executor_),
       loops_(executor_) {
   const size_t partitions = shared_.topic->partitions.size();
@@ -32,7 +31,6 @@ Task<Result<void>> LoadWriter::open() {
       const auto broker = std::ranges::find(brokers, partition.leader, &client::Broker::id);
       if (broker == brokers.end()) co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("partition {} has no leader", partition.index));
       link = std::make_unique<Link>();
-      link->broker = partition.leader;
       WEIR_CO_TRY(link->connection, co_await open_own_connection(shared_.context, loops_, broker->endpoint, patience));
     }
     lanes_.push_back({partition.index, link.get(), {}, false});

@@ -49,7 +49,6 @@ class LoadWriter {
 
  private:
   struct Link {
-    BrokerId broker;
     client::ConnectionPtr connection;
     size_t in_flight = 0;
   };
