@@ -9,7 +9,6 @@
 #include "weir/codec/json.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/binary_text.h"
-#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 
 namespace weir::columnar {

@@ -80,11 +80,17 @@ inline constexpr size_t kDeferredColumn = SIZE_MAX;  // the column index that th
 // Calls a function or operator by name: "lower", "+", "=", "||", "->>", "~~" (LIKE), "date_trunc", "coalesce", "and", "or",
 // "not", "is null", "is not null", "is distinct from", "in" (the value, then the list).
 Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr> arguments);
+// Like make_call(), but literal arguments are validated only for the rows that reach them, without check_literals(). As in
+// PostgreSQL, a row with a NULL argument then has no error.
+Result<ExpressionPtr> make_unchecked_call(std::string_view name, std::vector<ExpressionPtr> arguments);
 // Calls initcap() with the word boundaries of planner version 1. A view created by that version must recompute identical values
 // in order to retract its stored rows.
 Result<ExpressionPtr> make_initcap_v1(std::vector<ExpressionPtr> arguments);
 // CAST(value AS type). With `implicit`, only PostgreSQL's implicit casts are allowed.
 Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit = false);
+// TRY_CAST: a cast that returns NULL for a value that it cannot convert. Errors of its argument remain errors. Fails if the types
+// have no cast.
+Result<ExpressionPtr> make_try_cast(ExpressionPtr value, Type type);
 // value = ANY (array), or ALL. `comparison` is any operator that returns a boolean.
 Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr value, ExpressionPtr array, bool is_all);
 struct CaseBranch {

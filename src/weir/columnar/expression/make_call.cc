@@ -9,7 +9,6 @@
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
-#include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/functions/math_v1.h"

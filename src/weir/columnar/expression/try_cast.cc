@@ -1,5 +1,4 @@
-#include "weir/columnar/expression/try_cast.h"
-
+// TRY_CAST.
 #include <fmt/core.h>
 
 #include "weir/columnar/expression/compound.h"

@@ -9,7 +9,6 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/number_pattern.h"
-#include "weir/columnar/functions/number_reader.h"
 #include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {

@@ -1,5 +1,5 @@
-// Template patterns of to_char for numbers, such as '9,999.99', 'FM0000' and 'S99'. A pattern is parsed once and applied to each
-// row.
+// Template patterns of to_char and to_number, such as '9,999.99', 'FM0000' and 'S99'. A pattern is parsed once and applied to
+// each row.
 #pragma once
 
 #include <cstdint>
@@ -53,5 +53,15 @@ struct NumberPattern {
 NumberPattern read_number_pattern(std::string_view text);
 // `digits` is the absolute value, rounded to `after_point` places: "12.50".
 void write_number(const NumberPattern& pattern, bool is_negative, std::string_view digits, std::string& out);
+
+// The digits that to_number reads from a text.
+struct PatternDigits {
+  bool is_negative = false;
+  std::string whole;
+  std::string fraction;
+};
+
+// As in PostgreSQL, each position of the pattern consumes a character even if it does not match, and the rest is ignored.
+PatternDigits read_pattern_digits(const NumberPattern& pattern, std::string_view text);
 
 }  // namespace weir::columnar

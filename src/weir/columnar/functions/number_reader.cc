@@ -1,8 +1,9 @@
-#include "weir/columnar/functions/number_reader.h"
-
+// Reads a number from text with a template pattern, for to_number.
 #include <algorithm>
 #include <bit>
 #include <utility>
+
+#include "weir/columnar/functions/number_pattern.h"
 
 namespace weir::columnar {
 namespace {

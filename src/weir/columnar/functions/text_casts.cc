@@ -14,7 +14,6 @@
 #include "weir/columnar/time/free_form.h"
 #include "weir/columnar/time/infinity.h"
 #include "weir/columnar/time/session_zone.h"
-#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/columnar/time/zoned_text.h"
 

@@ -13,7 +13,6 @@
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/date_fields.h"
 #include "weir/columnar/time/session_zone.h"
-#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 
 namespace weir::columnar {

@@ -4,7 +4,6 @@
 #include <string_view>
 
 #include "weir/base/assert.h"
-#include "weir/columnar/time/time_of_day.h"
 #include "weir/columnar/time/time_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -7,7 +7,6 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/parameter.h"
-#include "weir/columnar/expression/try_cast.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/call_arguments.h"
 #include "weir/sql/binder/expression/clock_functions.h"

@@ -8,7 +8,6 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/parameter.h"
-#include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/functions/math_v1.h"
 #include "weir/sql/binder/expression/binder.h"
