@@ -152,12 +152,6 @@ void put_key(std::string& key, std::string_view text) {
 // PostgreSQL's order of JSON types.
 enum class JsonKey : char { kNull = 1, kString, kNumber, kFalse, kTrue, kArray, kObject };
 
-int64_t count_items(std::string_view json) {
-  int64_t count = 0;
-  for (JsonItems items(json); items.next();) ++count;
-  return count;
-}
-
 void put_json_string_key(std::string& key, std::string_view json) {
   std::string text;
   append_json_characters(text, json);
@@ -218,7 +212,7 @@ void put_ordered_json(std::string& key, std::string_view json, KeyUse use) {
       return use == KeyUse::kOrdered ? put_json_number_key(key, json) : put_json_number_key_v1(key, json);
   }
   put(json.front() == '{' ? JsonKey::kObject : JsonKey::kArray);
-  put_key(key, count_items(json));
+  put_key(key, json_item_count(json));
   for (JsonItems items(json); items.next();) {
     if (json.front() == '{') put_json_string_key(key, items.name());
     put_ordered_json(key, items.value(), use);
@@ -229,7 +223,7 @@ void put_ordered_json(std::string& key, std::string_view json, KeyUse use) {
 void put_ordered_json_root(std::string& key, std::string_view json, KeyUse use) {
   if (!is_json_scalar(json)) {
     key += static_cast<char>(json.front() == '{' ? JsonKey::kObject : JsonKey::kArray);
-    put_key(key, count_items(json));
+    put_key(key, json_item_count(json));
     if (json.front() == '[') key += '\1';
     return put_ordered_json(key, json, use);
   }
@@ -276,6 +270,12 @@ void put_cell(std::string& key, const Column& column, uint32_t row, KeyUse use) 
 }  // namespace
 
 void append_key(std::string& key, const Column& column, uint32_t row) { put_cell(key, column, row, KeyUse::kStored); }
+
+std::string key_at(const Column& column, uint32_t row) {
+  std::string key;
+  append_key(key, column, row);
+  return key;
+}
 
 void append_key(std::string& key, const Value& value) {
   if (const auto* text = std::get_if<std::string>(&value.datum)) return put_text(key, *text, value.type, KeyUse::kStored);

@@ -21,6 +21,7 @@ namespace weir::columnar {
 
 void append_key(std::string& key, const Column& column, uint32_t row);
 void append_key(std::string& key, const Value& value);
+std::string key_at(const Column& column, uint32_t row);
 // The direction of an ORDER BY key.
 struct SortOrder {
   bool is_descending = false;

@@ -59,8 +59,7 @@ std::string_view sql_name(AggregateKind kind) {
 }
 
 bool is_aggregate(std::string_view name) {
-  return is_among(kAggregatesOfAnyType, name) ||
-         std::any_of(std::begin(kAggregates), std::end(kAggregates), [&](const AggregateRow& row) { return row.name == name; });
+  return is_among(kAggregatesOfAnyType, name) || std::ranges::count(kAggregates, name, &AggregateRow::name) > 0;
 }
 
 bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb && kind != kUuid && kind != kBytea; }
@@ -85,18 +84,14 @@ Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, 
     return fail(Error(ErrorCode::kNotFound, fmt::format("aggregate function {} does not exist", name))
                     .with(SqlState::kUndefinedFunction));
   }
-  if (filter != nullptr) {
-    WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
-  }
+  WEIR_TRY(filter, as_filter(std::move(filter)));
   if (argument == nullptr) {
     if (name != "count")
       return fail_with_hint(SqlState::kUndefinedFunction, fmt::format("function {}(*) does not exist", name),
                             "only count accepts *");
     return Aggregate{AggregateKind::kCountRows, nullptr, is_distinct, std::move(filter), {kBigint}};
   }
-  if (argument->type().kind == kUnknown) {
-    WEIR_TRY(argument, make_cast(std::move(argument), {kText}));
-  }
+  WEIR_TRY(argument, with_known_type(std::move(argument)));
   if (argument->type().kind == kTime && (name == "sum" || name == "avg")) {
     WEIR_TRY(argument, make_cast(std::move(argument), {kInterval}));
   }

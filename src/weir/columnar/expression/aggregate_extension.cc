@@ -45,16 +45,9 @@ class PercentileBucket final : public Compound {
   }
 };
 
-Result<ExpressionPtr> with_known_type(ExpressionPtr value) {
-  if (value->type().kind != TypeKind::kUnknown) return value;
-  return make_cast(std::move(value), {TypeKind::kText});
-}
-
 Result<Aggregate> extended_aggregate(const AggregateExtension& extension, ExpressionPtr argument, ExpressionPtr filter,
                                      Type type) {
-  if (filter != nullptr) {
-    WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
-  }
+  WEIR_TRY(filter, as_filter(std::move(filter)));
   return Aggregate{.kind = AggregateKind::kExtended,
                    .argument = std::move(argument),
                    .is_distinct = false,

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <array>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/abbreviated_message.h"
 #include "weir/base/assert.h"
@@ -118,7 +118,7 @@ class ArrayCall final : public Compound {
   }
   std::string text() const override {
     const std::vector<std::string> texts = argument_texts(arguments());
-    if (function_.name == "array") return fmt::format("ARRAY[{}]", joined(texts, ", "));
+    if (function_.name == "array") return fmt::format("ARRAY[{}]", fmt::join(texts, ", "));
     if (function_.name == "[]") return fmt::format("{}[{}]", texts[0], texts[1]);
     return zone_.annotated(call_text(revised_name(function_.name, arguments(), zone_.context()), arguments()));
   }

@@ -79,4 +79,15 @@ Result<void> convert(std::vector<ExpressionPtr>& arguments, size_t index, Type t
 Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>& arguments, size_t index,
                               TypeKind element = TypeKind::kUnknown);
 
+// Values of `resolve`. The arguments are an array, an array and an integer, or texts; the result is that array, or text[].
+Result<Type> one_array(std::string_view name, std::vector<ExpressionPtr>& arguments);
+Result<Type> array_and_integer(std::string_view name, std::vector<ExpressionPtr>& arguments);
+Result<Type> texts_to_texts(std::string_view name, std::vector<ExpressionPtr>& arguments);
+// Like `resolve`, with another result type.
+template <auto resolve, TypeKind kind, TypeKind element = TypeKind::kUnknown>
+Result<Type> returning(std::string_view name, std::vector<ExpressionPtr>& arguments) {
+  WEIR_CHECK(resolve(name, arguments));
+  return Type{.kind = kind, .element = element};
+}
+
 }  // namespace weir::columnar

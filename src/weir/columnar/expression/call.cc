@@ -70,8 +70,7 @@ class Call final : public Compound {
               function.name == kCast && depends_on_date_order(this->arguments()[0], result),
               function.name == kCast && depends_on_interval_style(this->arguments(), result)) {
     WEIR_ASSERT(this->arguments().size() == function.arity(), function.name, this->arguments().size());
-    const bool varies =
-        std::any_of(this->arguments().begin(), this->arguments().end(), [](const auto& a) { return a->literal() == nullptr; });
+    const bool varies = std::ranges::any_of(this->arguments(), [](const auto& a) { return a->literal() == nullptr; });
     for (size_t i = 0; i < this->arguments().size(); ++i) {
       const Expression& argument = *this->arguments()[i];
       WEIR_ASSERT(argument.type().kind == function.parameters[i], function.name, i);

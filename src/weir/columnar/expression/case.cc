@@ -1,7 +1,6 @@
 // CASE and COALESCE. Each row takes the first branch that applies, and later branches are not evaluated for it.
 #include <fmt/core.h>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
@@ -41,9 +40,7 @@ class Case final : public Compound {
     std::vector<ExpressionPtr> parts = substitute_arguments(by);
     std::vector<CaseBranch> branches;
     for (size_t i = 0; i + 1 < parts.size(); i += 2) branches.push_back({parts[i], parts[i + 1]});
-    auto made = make_case(std::move(branches), parts.back());
-    WEIR_ASSERT(made.has_value(), made.error().message());
-    return *made;
+    return rebuilt(make_case(std::move(branches), parts.back()));
   }
 };
 
@@ -66,9 +63,7 @@ class Coalesce final : public Compound {
   std::string_view function() const override { return "coalesce"; }
   std::string text() const override { return call_text("coalesce", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    auto made = make_coalesce("coalesce", substitute_arguments(by));
-    WEIR_ASSERT(made.has_value(), made.error().message());
-    return *made;
+    return rebuilt(make_coalesce("coalesce", substitute_arguments(by)));
   }
 };
 

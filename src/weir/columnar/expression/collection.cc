@@ -72,15 +72,11 @@ class CollectedValue final : public Compound {
 }  // namespace
 
 Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> order, bool is_distinct, ExpressionPtr filter) {
-  if (value->type().kind == TypeKind::kUnknown) {
-    WEIR_TRY(value, make_cast(std::move(value), {TypeKind::kText}));
-  }
+  WEIR_TRY(value, with_known_type(std::move(value)));
   if (value->type().kind == TypeKind::kArray) {
     return fail(SqlState::kFeatureNotSupported, "multidimensional arrays are not supported; use jsonb for nested lists");
   }
-  if (filter != nullptr) {
-    WEIR_TRY(filter, as_condition("FILTER", std::move(filter)));
-  }
+  WEIR_TRY(filter, as_filter(std::move(filter)));
   const Type type = array_of(value->type().kind);
   std::vector<ExpressionPtr> arguments = {std::move(value)};
   std::vector<SortOrder> orders;

@@ -74,9 +74,7 @@ void ColumnMerger::copy(Column& result) const {
 }
 
 Column ColumnMerger::finish(RowErrors& errors) const {
-  Column result;
-  result.type = type_;
-  result.rows = static_cast<uint32_t>(source_indexes_.size());
+  Column result{.type = type_, .rows = static_cast<uint32_t>(source_indexes_.size())};
   Frame frame{{}, result, nullptr, errors};
   for (uint32_t row = 0; row < source_indexes_.size(); ++row) {
     if (source_indexes_[row] == 0 || sources_[source_indexes_[row] - 1].is_null(row)) frame.set_null(row);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "weir/base/assert.h"
 #include "weir/columnar/expression/expression.h"
 
 namespace weir::columnar {
@@ -34,6 +35,12 @@ class Compound : public Expression {
     std::vector<ExpressionPtr> arguments;
     for (const ExpressionPtr& argument : arguments_) arguments.push_back(argument->substitute(by));
     return arguments;
+  }
+
+  // Unwraps the result of a make_ function in substitute(), whose arguments have the types that it has accepted before.
+  static ExpressionPtr rebuilt(const Result<ExpressionPtr>& made) {
+    WEIR_ASSERT(made.has_value(), made.error().message());
+    return *made;
   }
 
  private:

@@ -26,9 +26,7 @@ class Concat final : public Compound {
     }
     constexpr uint64_t kArgumentUnits = 10;
     if (!charge_work(batch.rows * texts.size() * kArgumentUnits)) return null_column(type(), batch.rows);
-    auto result = std::make_shared<Column>();
-    result->type = type();
-    result->rows = batch.rows;
+    auto result = std::make_shared<Column>(Column{.type = type(), .rows = batch.rows});
     Frame frame{texts, *result, selected, errors};
     for (uint32_t row = 0; row < batch.rows; ++row) {
       if (texts.front().is_null(row)) frame.set_null(row);

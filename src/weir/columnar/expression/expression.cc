@@ -148,13 +148,7 @@ ExpressionPtr make_parameter(Type* type) { return std::make_shared<Parameter>(ty
 ColumnPtr single_row_column(const Value& value) {
   // An untyped literal that was never cast is text.
   ColumnBuilder builder(value.type.kind == TypeKind::kUnknown ? Type{TypeKind::kText} : value.type);
-  if (value.is_null()) {
-    builder.add_null();
-  } else if (is_variable_width(builder.type().kind)) {
-    builder.add_text(std::get<std::string>(value.datum));
-  } else {
-    builder.add_value(value);
-  }
+  builder.add_value(value);
   return builder.finish();
 }
 

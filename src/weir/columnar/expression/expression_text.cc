@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/text.h"
 #include "weir/columnar/functions/function.h"
@@ -62,22 +62,12 @@ std::vector<std::string> argument_texts(std::span<const ExpressionPtr> arguments
   std::vector<std::string> texts;
   for (const ExpressionPtr& argument : arguments) {
     const Value* value = argument->literal();
-    const bool is_type_implied =
-        value != nullptr && std::any_of(arguments.begin(), arguments.end(), [&](const ExpressionPtr& other) {
-          return other->literal() == nullptr && other->type().kind == value->type.kind;
-        });
+    const bool is_type_implied = value != nullptr && std::ranges::any_of(arguments, [&](const ExpressionPtr& other) {
+                                   return other->literal() == nullptr && other->type().kind == value->type.kind;
+                                 });
     texts.push_back(is_type_implied ? literal_text_without_cast(*value) : argument->text());
   }
   return texts;
-}
-
-std::string joined(std::span<const std::string> texts, std::string_view between) {
-  std::string all;
-  for (const std::string& text : texts) {
-    if (&text != texts.data()) all += between;
-    all += text;
-  }
-  return all;
 }
 
 std::string call_text(std::string_view name, std::span<const ExpressionPtr> arguments) {
@@ -86,9 +76,9 @@ std::string call_text(std::string_view name, std::span<const ExpressionPtr> argu
   if (name == "not") return fmt::format("(NOT {})", texts[0]);
   if (is_operator(name)) {
     if (texts.size() == 1) return fmt::format("({} {})", name, texts[0]);
-    return fmt::format("({})", joined(texts, fmt::format(" {} ", shown(name))));
+    return fmt::format("({})", fmt::join(texts, fmt::format(" {} ", shown(name))));
   }
-  return fmt::format("{}({})", name, joined(texts, ", "));
+  return fmt::format("{}({})", name, fmt::join(texts, ", "));
 }
 
 }  // namespace weir::columnar

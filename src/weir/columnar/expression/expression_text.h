@@ -25,6 +25,5 @@ std::string literal_text_without_cast(const Value& value);
 std::vector<std::string> argument_texts(std::span<const ExpressionPtr> arguments);
 // Formats a call, such as "(a + b)", "(a IS NULL)" or "lower(a)".
 std::string call_text(std::string_view name, std::span<const ExpressionPtr> arguments);
-std::string joined(std::span<const std::string> texts, std::string_view between);
 
 }  // namespace weir::columnar

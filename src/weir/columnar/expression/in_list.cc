@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <array>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/compound.h"
@@ -76,9 +76,7 @@ class InList final : public Compound {
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     const ColumnPtr column = value().evaluate(batch, selected, errors);
     if (values_->columns.empty()) return values_->set.test(*column, false);
-    auto result = std::make_shared<Column>();
-    result->type = type();
-    result->rows = batch.rows;
+    auto result = std::make_shared<Column>(Column{.type = type(), .rows = batch.rows});
     result->fixed.resize(batch.rows);
     compare_with_each(Operand(column.get(), false), *result);
     settle_nulls(*column, *result);
@@ -90,7 +88,7 @@ class InList final : public Compound {
     std::vector<std::string> texts;
     for (const Value& one : list()) texts.push_back(literal_text_without_cast(one));
     if (values_->has_null) texts.emplace_back("NULL");
-    return fmt::format("({} IN ({}))", value().text(), joined(texts, ", "));
+    return fmt::format("({} IN ({}))", value().text(), fmt::join(texts, ", "));
   }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     std::vector<ExpressionPtr> arguments = substitute_arguments(by);
@@ -98,18 +96,14 @@ class InList final : public Compound {
       return std::make_shared<InList>(arguments.front(), values_);
     for (const Value& one : list()) arguments.push_back(make_literal(one));
     if (values_->has_null) arguments.push_back(make_literal({arguments.front()->type(), {}}));
-    auto made = make_in("in", std::move(arguments));
-    WEIR_ASSERT(made.has_value(), made.error().message());
-    return *made;
+    return rebuilt(make_in("in", std::move(arguments)));
   }
 
  private:
   const Expression& value() const { return *arguments().front(); }
 
   void compare_with_each(const Operand& operand, Column& result) const {
-    Column one;
-    one.type = result.type;
-    one.rows = result.rows;
+    Column one{.type = result.type, .rows = result.rows};
     RowErrors none;
     std::byte* const out = result.fixed.data();
     const uint32_t rows = result.rows;

@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/assert.h"
 #include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
@@ -72,9 +71,7 @@ class Junction final : public Compound {
   }
   std::string text() const override { return call_text(is_and_ ? "and" : "or", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    auto made = make_junction(is_and_ ? "and" : "or", substitute_arguments(by));
-    WEIR_ASSERT(made.has_value(), made.error().message());
-    return *made;
+    return rebuilt(make_junction(is_and_ ? "and" : "or", substitute_arguments(by)));
   }
 
  private:

@@ -139,8 +139,7 @@ Result<ExpressionPtr> check_depth(ExpressionPtr made) {
 std::span<const SpecialForm> special_forms() { return kSpecialForms; }
 
 const SpecialForm* find_special_form(std::string_view name) {
-  const auto* found =
-      std::find_if(std::begin(kSpecialForms), std::end(kSpecialForms), [&](const SpecialForm& s) { return s.name == name; });
+  const auto* found = std::ranges::find(kSpecialForms, name, &SpecialForm::name);
   return found == std::end(kSpecialForms) ? nullptr : found;
 }
 

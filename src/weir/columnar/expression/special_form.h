@@ -37,4 +37,15 @@ ExpressionPtr make_oid_cast(ExpressionPtr value, Type type);
 // integer".
 Result<ExpressionPtr> as_condition(std::string_view construct, ExpressionPtr value);
 
+// The same for the FILTER clause of an aggregate, which may be null.
+inline Result<ExpressionPtr> as_filter(ExpressionPtr filter) {
+  return filter == nullptr ? filter : as_condition("FILTER", filter);
+}
+
+// Casts an untyped literal to text.
+inline Result<ExpressionPtr> with_known_type(ExpressionPtr value) {
+  if (value->type().kind != TypeKind::kUnknown) return value;
+  return make_cast(std::move(value), {TypeKind::kText});
+}
+
 }  // namespace weir::columnar

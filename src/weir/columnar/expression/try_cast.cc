@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
@@ -41,9 +42,7 @@ class TryCast final : public Compound {
 }  // namespace
 
 Result<ExpressionPtr> make_try_cast(ExpressionPtr value, Type type) {
-  if (value->type().kind == TypeKind::kUnknown) {
-    WEIR_TRY(value, make_cast(std::move(value), {TypeKind::kText}));
-  }
+  WEIR_TRY(value, with_known_type(std::move(value)));
   WEIR_TRY(ExpressionPtr cast, make_cast(make_column(0, value->type(), "value"), type));
   if (!cast->can_fail()) return make_cast(std::move(value), type);
   ExpressionPtr result = std::make_shared<TryCast>(value, std::move(cast));

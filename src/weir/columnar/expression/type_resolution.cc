@@ -88,12 +88,9 @@ void settle_unknowns(Candidates& candidates, Kinds arguments) {
   for (size_t i = 0; i < arguments.size(); ++i) {
     if (arguments[i] != kUnknown) continue;
     const auto category = [i](const Overload* function) { return category_of(function->parameters[i]); };
-    const bool takes_text =
-        std::any_of(candidates.begin(), candidates.end(), [&](const Overload* f) { return category(f) == Category::kTexts; });
+    const bool takes_text = std::ranges::count(candidates, Category::kTexts, category) > 0;
     const Category wanted = takes_text ? Category::kTexts : category(candidates.front());
-    if (!takes_text &&
-        std::any_of(candidates.begin(), candidates.end(), [&](const Overload* f) { return category(f) != wanted; }))
-      return;
+    if (!takes_text && std::ranges::any_of(candidates, [&](const Overload* f) { return category(f) != wanted; })) return;
     std::erase_if(candidates, [&](const Overload* function) { return category(function) != wanted; });
     if (std::any_of(candidates.begin(), candidates.end(), [i](const Overload* f) { return is_preferred(f->parameters[i]); })) {
       std::erase_if(candidates, [i](const Overload* function) { return !is_preferred(function->parameters[i]); });
@@ -135,8 +132,7 @@ const Overload* choose(const std::vector<Overload>& overloads, Kinds arguments, 
   }
   if (candidates.size() > 1 && has_unknown) settle_unknowns(candidates, arguments);
   if (candidates.size() > 1 && has_unknown) {
-    const bool all_alike =
-        std::all_of(arguments.begin(), arguments.end(), [&](TypeKind k) { return k == kUnknown || k == *known; });
+    const bool all_alike = std::ranges::all_of(arguments, [&](TypeKind k) { return k == kUnknown || k == *known; });
     if (known != alike.end() && all_alike) std::erase_if(candidates, [&](const Overload* f) { return !accepts(*f, alike); });
   }
   return candidates.size() == 1 ? candidates.front() : nullptr;
@@ -207,8 +203,7 @@ std::string nearest(std::string_view name, Kinds arguments) {
 }  // namespace
 
 bool is_implicitly_castable(TypeKind from, TypeKind to) {
-  return std::any_of(std::begin(kImplicitCasts), std::end(kImplicitCasts),
-                     [&](Pair pair) { return pair.from == from && pair.to == to; });
+  return std::ranges::any_of(kImplicitCasts, [&](Pair pair) { return pair.from == from && pair.to == to; });
 }
 
 bool is_operator(std::string_view name) {
@@ -249,10 +244,8 @@ Result<const Function*> find_function(std::string_view name, Kinds arguments) {
         "add explicit type casts");
   }
   if (is_operator(name)) return fail(SqlState::kUndefinedFunction, "operator does not exist: " + signature);
-  const auto* other =
-      std::find_if(std::begin(kFunctionAliases), std::end(kFunctionAliases), [&](auto& o) { return o.first == name; });
-  const auto* absent =
-      std::find_if(std::begin(kUnsupportedFunctions), std::end(kUnsupportedFunctions), [&](auto& a) { return a.first == name; });
+  const auto* other = std::ranges::find(kFunctionAliases, name, [](const auto& alias) { return alias.first; });
+  const auto* absent = std::ranges::find(kUnsupportedFunctions, name, [](const auto& function) { return function.first; });
   std::string hint = absent != std::end(kUnsupportedFunctions) ? std::string(absent->second)
                      : other != std::end(kFunctionAliases)     ? fmt::format("use {}", other->second)
                                                                : nearest(name, arguments);

@@ -4,8 +4,10 @@
 #include <concepts>
 #include <limits>
 
+#include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/portable_nan.h"
+#include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
 namespace {
@@ -14,11 +16,7 @@ using enum TypeKind;
 
 enum class Fault : uint8_t { kNone, kRange, kDivisionByZero, kOverflow, kUnderflow };
 
-constexpr __int128 kUnitsLimit = [] {
-  __int128 units = 1;
-  for (int i = 0; i < kNumericDigitsMax; ++i) units *= 10;
-  return units;  // the smallest number with too many digits
-}();
+constexpr auto kUnitsLimit = static_cast<__int128>(detail::kUnitsMax) + 1;  // the smallest number with too many digits
 
 Numeric unwrap(const NumericResult& result, Fault& fault) {
   if (result) return *result;
@@ -125,9 +123,7 @@ std::string reason(Fault fault) {
   if constexpr (std::is_same_v<T, Numeric>) return "value overflows numeric format";
   if (fault == Fault::kUnderflow) return "value out of range: underflow";
   if (fault == Fault::kOverflow) return "value out of range: overflow";
-  return std::is_same_v<T, int16_t>   ? "smallint out of range"
-         : std::is_same_v<T, int32_t> ? "integer out of range"
-                                      : "bigint out of range";
+  return kIntegerOutOfRange<T>;
 }
 
 template <typename T, typename Operation>

@@ -18,11 +18,6 @@ namespace {
 using enum TypeKind;
 using Arguments = std::vector<ExpressionPtr>;
 
-std::string key_at(const Column& column, uint32_t row) {
-  std::string key;
-  append_key(key, column, row);
-  return key;
-}
 std::vector<std::string> keys_of(const Column& elements) {
   std::vector<std::string> keys;
   for (uint32_t i = 0; i < elements.rows; ++i) keys.push_back(key_at(elements, i));
@@ -30,19 +25,6 @@ std::vector<std::string> keys_of(const Column& elements) {
 }
 
 // Type resolution.
-
-template <TypeKind result>
-Result<Type> array_to(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(convert_to_array(name, arguments, 0));
-  return Type{result};
-}
-template <TypeKind result>
-Result<Type> array_and_integer_to(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(convert_to_array(name, arguments, 0));
-  WEIR_CHECK(convert(arguments, 1, {kInteger}));
-  return Type{result};
-}
-Result<Type> array_to_itself(std::string_view name, Arguments& arguments) { return convert_to_array(name, arguments, 0); }
 
 Result<Type> its_element(std::string_view name, Arguments& arguments) {
   WEIR_TRY(const Type array, convert_to_array(name, arguments, 0));
@@ -90,10 +72,7 @@ Result<Type> both_arrays(std::string_view name, Arguments& arguments) {
   WEIR_TRY(arguments[known], make_cast(arguments[known], other));
   return other;
 }
-Result<Type> test_of_arrays(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(both_arrays(name, arguments));
-  return Type{kBoolean};
-}
+constexpr auto kTestOfArrays = returning<both_arrays, kBoolean>;
 
 // An array followed by one or two elements. All are cast to the widest of their types.
 Result<Type> array_and_element(std::string_view name, Arguments& arguments) {
@@ -106,14 +85,6 @@ Result<Type> array_and_element(std::string_view name, Arguments& arguments) {
   }
   for (size_t i = 1; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, element_of(array)));
   return array;
-}
-Result<Type> position_type(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(array_and_element(name, arguments));
-  return Type{kInteger};
-}
-Result<Type> positions_type(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(array_and_element(name, arguments));
-  return array_of(kInteger);
 }
 Result<Type> array_and_count(std::string_view name, Arguments& arguments) {
   WEIR_CHECK(convert(arguments, 1, {kInteger}));
@@ -361,32 +332,32 @@ constexpr size_t kAny = std::numeric_limits<size_t>::max();
 constexpr ArrayFunction kArrays[] = {
     {"array", 0, kAny, elements_to_array, make_array, false},
     {"[]", 2, 3, subscript_type, subscript},
-    {"unnest", 1, 1, array_to_itself, itself},
-    {"array_length", 2, 2, array_and_integer_to<kInteger>, length_of_array},
-    {"array_upper", 2, 2, array_and_integer_to<kInteger>, last_subscript},
-    {"array_lower", 2, 2, array_and_integer_to<kInteger>, first_subscript},
-    {"array_ndims", 1, 1, array_to<kInteger>, dimensions},
-    {"cardinality", 1, 1, array_to<kInteger>, count_of_elements},
+    {"unnest", 1, 1, one_array, itself},
+    {"array_length", 2, 2, returning<array_and_integer, kInteger>, length_of_array},
+    {"array_upper", 2, 2, returning<array_and_integer, kInteger>, last_subscript},
+    {"array_lower", 2, 2, returning<array_and_integer, kInteger>, first_subscript},
+    {"array_ndims", 1, 1, returning<one_array, kInteger>, dimensions},
+    {"cardinality", 1, 1, returning<one_array, kInteger>, count_of_elements},
     {"array_to_string", 2, 3, array_and_texts, joined_text, false},
     {"array_append", 2, 2, array_and_element, concatenated, false},
     {"array_prepend", 2, 2, element_and_array, concatenated, false},
     {"array_cat", 2, 2, both_arrays, concatenated, false},
     {"||", 2, 2, concatenation_type, concatenated, false},
-    {"array_position", 2, 2, position_type, position_of_element, false},
-    {"array_positions", 2, 2, positions_type, positions_of_element, false},
+    {"array_position", 2, 2, returning<array_and_element, kInteger>, position_of_element, false},
+    {"array_positions", 2, 2, returning<array_and_element, kArray, kInteger>, positions_of_element, false},
     {"array_replace", 3, 3, array_and_element, with_replaced, false},
-    {"array_dims", 1, 1, array_to<kText>, bounds},
+    {"array_dims", 1, 1, returning<one_array, kText>, bounds},
     {"trim_array", 2, 2, array_and_count, without_last},
     {"array_remove", 2, 2, array_and_element, without_element, false},
-    {"@>", 2, 2, test_of_arrays, has_all<0, 1>},
-    {"<@", 2, 2, test_of_arrays, has_all<1, 0>},
-    {"&&", 2, 2, test_of_arrays, overlap},
-    {"=", 2, 2, test_of_arrays, comparison<0, 0>},
-    {"<>", 2, 2, test_of_arrays, comparison<-1, 1>},
-    {"<", 2, 2, test_of_arrays, comparison<-1, -1>},
-    {">", 2, 2, test_of_arrays, comparison<1, 1>},
-    {"<=", 2, 2, test_of_arrays, comparison<-1, 0>},
-    {">=", 2, 2, test_of_arrays, comparison<1, 0>},
+    {"@>", 2, 2, kTestOfArrays, has_all<0, 1>},
+    {"<@", 2, 2, kTestOfArrays, has_all<1, 0>},
+    {"&&", 2, 2, kTestOfArrays, overlap},
+    {"=", 2, 2, kTestOfArrays, comparison<0, 0>},
+    {"<>", 2, 2, kTestOfArrays, comparison<-1, 1>},
+    {"<", 2, 2, kTestOfArrays, comparison<-1, -1>},
+    {">", 2, 2, kTestOfArrays, comparison<1, 1>},
+    {"<=", 2, 2, kTestOfArrays, comparison<-1, 0>},
+    {">=", 2, 2, kTestOfArrays, comparison<1, 0>},
     {"only", 1, 1, its_element, only_element},
     {"percentile_disc", 2, 2, array_and_fraction, discrete_percentile},
     {"percentile_cont", 2, 2, numbers_and_fraction, continuous_percentile},
@@ -394,6 +365,19 @@ constexpr ArrayFunction kArrays[] = {
 };
 
 }  // namespace
+
+Result<Type> one_array(std::string_view name, Arguments& arguments) { return convert_to_array(name, arguments, 0); }
+
+Result<Type> array_and_integer(std::string_view name, Arguments& arguments) {
+  WEIR_TRY(const Type array, convert_to_array(name, arguments, 0));
+  WEIR_CHECK(convert(arguments, 1, {kInteger}));
+  return array;
+}
+
+Result<Type> texts_to_texts(std::string_view, Arguments& arguments) {
+  for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {kText}));
+  return array_of(kText);
+}
 
 std::span<const ArrayFunction> array_functions() { return kArrays; }
 

@@ -1,6 +1,7 @@
 // The bitwise operators & | # ~ << >>, and to_hex.
 #include <charconv>
 #include <concepts>
+#include <functional>
 #include <type_traits>
 
 #include "weir/columnar/functions/each.h"
@@ -11,18 +12,11 @@ namespace {
 
 using enum TypeKind;
 
-template <std::signed_integral T>
-T bitwise_and(T a, T b) {
-  return static_cast<T>(a & b);
+template <typename Operation, std::signed_integral T>
+T bitwise(T a, T b) {
+  return static_cast<T>(Operation()(a, b));
 }
-template <std::signed_integral T>
-T bitwise_or(T a, T b) {
-  return static_cast<T>(a | b);
-}
-template <std::signed_integral T>
-T bitwise_xor(T a, T b) {
-  return static_cast<T>(a ^ b);
-}
+
 template <std::signed_integral T>
 T bitwise_not(T value) {
   return static_cast<T>(~value);
@@ -50,15 +44,15 @@ void write_hexadecimal(T value, std::string& out) {
 }
 
 constexpr Function kBits[] = {
-    {"&", {kSmallint, kSmallint}, kSmallint, each<bitwise_and<int16_t>>, false},
-    {"&", {kInteger, kInteger}, kInteger, each<bitwise_and<int32_t>>, false},
-    {"&", {kBigint, kBigint}, kBigint, each<bitwise_and<int64_t>>, false},
-    {"|", {kSmallint, kSmallint}, kSmallint, each<bitwise_or<int16_t>>, false},
-    {"|", {kInteger, kInteger}, kInteger, each<bitwise_or<int32_t>>, false},
-    {"|", {kBigint, kBigint}, kBigint, each<bitwise_or<int64_t>>, false},
-    {"#", {kSmallint, kSmallint}, kSmallint, each<bitwise_xor<int16_t>>, false},
-    {"#", {kInteger, kInteger}, kInteger, each<bitwise_xor<int32_t>>, false},
-    {"#", {kBigint, kBigint}, kBigint, each<bitwise_xor<int64_t>>, false},
+    {"&", {kSmallint, kSmallint}, kSmallint, each<bitwise<std::bit_and<>, int16_t>>, false},
+    {"&", {kInteger, kInteger}, kInteger, each<bitwise<std::bit_and<>, int32_t>>, false},
+    {"&", {kBigint, kBigint}, kBigint, each<bitwise<std::bit_and<>, int64_t>>, false},
+    {"|", {kSmallint, kSmallint}, kSmallint, each<bitwise<std::bit_or<>, int16_t>>, false},
+    {"|", {kInteger, kInteger}, kInteger, each<bitwise<std::bit_or<>, int32_t>>, false},
+    {"|", {kBigint, kBigint}, kBigint, each<bitwise<std::bit_or<>, int64_t>>, false},
+    {"#", {kSmallint, kSmallint}, kSmallint, each<bitwise<std::bit_xor<>, int16_t>>, false},
+    {"#", {kInteger, kInteger}, kInteger, each<bitwise<std::bit_xor<>, int32_t>>, false},
+    {"#", {kBigint, kBigint}, kBigint, each<bitwise<std::bit_xor<>, int64_t>>, false},
     {"~", {kSmallint}, kSmallint, each<bitwise_not<int16_t>>, false},
     {"~", {kInteger}, kInteger, each<bitwise_not<int32_t>>, false},
     {"~", {kBigint}, kBigint, each<bitwise_not<int64_t>>, false},

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <span>
 
+#include "weir/base/text.h"
 #include "weir/base/text_file.h"
 #include "weir/codec/unicode.h"
 
@@ -34,9 +35,7 @@ bool is_ascii(char c) { return static_cast<unsigned char>(c) < 0x80; }
 
 void append_case(std::string_view character, bool to_lower, std::string& out) {
   if (character.size() == 1) {
-    const char c = character[0];
-    const bool changes = to_lower ? c >= 'A' && c <= 'Z' : c >= 'a' && c <= 'z';
-    out += static_cast<char>(changes ? c ^ 32 : c);
+    out += to_lower ? ascii_lower(character[0]) : ascii_upper(character[0]);
     return;
   }
   const uint32_t code = decode_character(character);
@@ -160,6 +159,22 @@ bool append_character(uint32_t code, std::string& out) {
   if (code == 0 || code > 0x10FFFF || (code >= 0xD800 && code < 0xE000)) return false;
   append_utf8(out, code);
   return true;
+}
+
+std::string take_pattern_literal(std::string_view& pattern) {
+  std::string text;
+  if (pattern[0] == '"') {
+    for (pattern.remove_prefix(1); !pattern.empty() && pattern[0] != '"'; pattern.remove_prefix(1)) {
+      if (pattern[0] == '\\' && pattern.size() > 1) pattern.remove_prefix(1);
+      text += pattern[0];
+    }
+    if (!pattern.empty()) pattern.remove_prefix(1);
+  } else {
+    if (pattern.starts_with("\\\"")) pattern.remove_prefix(1);
+    text = pattern[0];
+    pattern.remove_prefix(1);
+  }
+  return text;
 }
 
 }  // namespace weir::columnar

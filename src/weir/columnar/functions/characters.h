@@ -28,4 +28,8 @@ uint32_t decode_character(std::string_view character);
 // Returns false if `code` is zero or not a valid code point.
 bool append_character(uint32_t code, std::string& out);
 
+// Consumes the literal text that starts a pattern of to_char: one byte, or a text in double quotes, in which a backslash escapes
+// the next character. `pattern` must not be empty.
+std::string take_pattern_literal(std::string_view& pattern);
+
 }  // namespace weir::columnar

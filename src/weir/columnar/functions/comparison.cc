@@ -6,6 +6,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "weir/columnar/fixed_type.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/row.h"
@@ -154,18 +155,10 @@ int compare_intervals(const Interval& a, const Interval& b) {
 
 int compare_at(TypeKind kind, const Operand& a, uint32_t row_a, const Operand& b, uint32_t row_b) {
   switch (kind) {
-    case kBoolean: return order<bool>(a, row_a, b, row_b);
-    case kSmallint: return order<int16_t>(a, row_a, b, row_b);
-    case kInteger:
-    case kDate: return order<int32_t>(a, row_a, b, row_b);
-    case kBigint:
-    case kTime:
-    case kTimestamp:
-    case kTimestamptz: return order<int64_t>(a, row_a, b, row_b);
-    case kNumeric: return order<Numeric>(a, row_a, b, row_b);
-    case kFloat4:
-    case kFloat8: return order<double>(a, row_a, b, row_b);
-    case kInterval: return order<Interval>(a, row_a, b, row_b);
+    case kUnknown:
+    case kText:
+    case kUuid:
+    case kBytea: return order<std::string_view>(a, row_a, b, row_b);
     case kJsonb:
       if (json_equal(a.get<std::string_view>(row_a), b.get<std::string_view>(row_b))) return 0;
       [[fallthrough]];
@@ -175,7 +168,7 @@ int compare_at(TypeKind kind, const Operand& a, uint32_t row_a, const Operand& b
       append_ordered_text(right, b.get<std::string_view>(row_b), b.column().type);
       return left.compare(right);
     }
-    default: return order<std::string_view>(a, row_a, b, row_b);
+    default: return with_fixed_type(kind, [&](auto zero) { return order<decltype(zero)>(a, row_a, b, row_b); });
   }
 }
 

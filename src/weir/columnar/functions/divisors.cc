@@ -3,6 +3,7 @@
 #include <concepts>
 #include <limits>
 #include <numeric>
+#include <utility>
 
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
@@ -16,14 +17,9 @@ using enum TypeKind;
 constexpr const char* kTooLarge = "value overflows numeric format";
 
 template <std::signed_integral T>
-const char* integer_range_message() {
-  return std::is_same_v<T, int32_t> ? "integer out of range" : "bigint out of range";
-}
-
-template <std::signed_integral T>
 T narrowed(unsigned __int128 value, Row& row) {
   if (value <= static_cast<unsigned __int128>(std::numeric_limits<T>::max())) return static_cast<T>(value);
-  row.fail(SqlState::kNumericValueOutOfRange, integer_range_message<T>());
+  row.fail(SqlState::kNumericValueOutOfRange, kIntegerOutOfRange<T>);
   return 0;
 }
 template <typename T>
@@ -32,11 +28,7 @@ unsigned __int128 absolute_value(T value) {
 }
 
 unsigned __int128 common_divisor(unsigned __int128 a, unsigned __int128 b) {
-  while (b != 0) {
-    const unsigned __int128 rest = a % b;
-    a = b;
-    b = rest;
-  }
+  while (b != 0) a = std::exchange(b, a % b);
   return a;
 }
 
@@ -78,11 +70,7 @@ Numeric integer_quotient(Numeric a, Numeric b, Row& row) {
   const auto rest = remainder(a, b);
   const auto dividend = rest ? subtract(a, *rest) : rest;
   const auto quotient = dividend ? divide(*dividend, b) : dividend;
-  const auto whole = quotient ? round_to(*quotient, 0) : quotient;
-  if (!whole)
-    row.fail(whole.error() == NumericFault::kDivisionByZero ? SqlState::kDivisionByZero : SqlState::kNumericValueOutOfRange,
-             whole.error() == NumericFault::kDivisionByZero ? "division by zero" : kTooLarge);
-  return whole.value_or(Numeric{});
+  return numeric_result(quotient ? round_to(*quotient, 0) : quotient, row);
 }
 
 Numeric factorial(int64_t number, Row& row) {
@@ -104,7 +92,7 @@ Numeric without_zeros(Numeric value) { return trim_scale(value); }
 
 int32_t overflow_bucket(int32_t count, Row& row) {
   if (count < std::numeric_limits<int32_t>::max()) return count + 1;
-  row.fail(SqlState::kNumericValueOutOfRange, integer_range_message<int32_t>());
+  row.fail(SqlState::kNumericValueOutOfRange, kIntegerOutOfRange<int32_t>);
   return 0;
 }
 

@@ -51,6 +51,23 @@ class Row {
   RowWork work_;
 };
 
+// The message for a result that does not fit the integer type T.
+template <typename T>
+inline constexpr const char* kIntegerOutOfRange = std::is_same_v<T, int16_t>   ? "smallint out of range"
+                                                  : std::is_same_v<T, int32_t> ? "integer out of range"
+                                                                               : "bigint out of range";
+
+// Returns zero and fails the row if `result` is a fault.
+inline Numeric numeric_result(const NumericResult& result, Row& row) {
+  if (result) return *result;
+  if (result.error() == NumericFault::kDivisionByZero) {
+    row.fail(SqlState::kDivisionByZero, "division by zero");
+  } else {
+    row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
+  }
+  return {};
+}
+
 // The average size of a row's arguments, or zero if it is so small that one charge for the batch is enough.
 uint64_t long_row_units(const Frame& frame);
 

@@ -39,6 +39,11 @@ const Function& initcap_v1_function();
 // The last step of every cast to numeric(precision, scale): rounds the results, and fails the rows that have too many digits
 // before the decimal point.
 void apply_numeric_typmod(Frame& frame);
+template <Kernel cast>
+void with_typmod(Frame& frame) {
+  cast(frame);
+  apply_numeric_typmod(frame);
+}
 // The last step of a function that returns real: rounds the doubles to floats, and fails the rows that overflow or underflow.
 void round_to_real(Frame& frame);
 // The cast from numeric to real.

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/json_path.h"
@@ -71,10 +72,8 @@ std::optional<std::string_view> step_into(std::string_view json, const std::stri
     append_json_string(quoted, step);
     return json_field(json, quoted);
   }
-  int64_t index = 0;
-  const auto [end, error] = std::from_chars(step.data(), step.data() + step.size(), index);
-  if (json.front() != '[' || error != std::errc() || end != step.data() + step.size()) return std::nullopt;
-  return json_element(json, index);
+  const std::optional<int64_t> index = json.front() == '[' ? parse_integer<int64_t>(step) : std::nullopt;
+  return index ? json_element(json, *index) : std::nullopt;
 }
 
 template <TypeKind kind>
@@ -191,9 +190,7 @@ int32_t length_of_json(std::string_view json, Row& row) {
   if (json.front() != '[')
     row.fail(SqlState::kInvalidParameterValue,
              fmt::format("cannot get array length of a {}", is_json_scalar(json) ? "scalar" : "non-array"));
-  int32_t length = 0;
-  for (JsonItems items(json); !row.failed() && items.next();) ++length;
-  return length;
+  return row.failed() ? 0 : static_cast<int32_t>(json_item_count(json));
 }
 
 void json_from_text(std::string_view text, std::string& out, Row& row) {
@@ -229,11 +226,6 @@ Numeric json_to_number(std::string_view json, Row& row) {
     number = truncate_json_number(split_json_number(json), 1);
   if (!number) row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
   return number.value_or(Numeric{});
-}
-
-void json_to_numeric(Frame& frame) {
-  each<json_to_number<kNumeric>>(frame);
-  apply_numeric_typmod(frame);
 }
 
 template <typename T, TypeKind kind>
@@ -283,7 +275,7 @@ constexpr Function kJson[] = {
     {kCast, {kText}, kJsonb, each<json_from_text>},
     {kCast, {kJsonb}, kText, same_text, false},
     {kCast, {kJsonb}, kBoolean, each<json_to_boolean>},
-    {kCast, {kJsonb}, kNumeric, json_to_numeric},
+    {kCast, {kJsonb}, kNumeric, with_typmod<each<json_to_number<kNumeric>>>},
     {kCast, {kJsonb}, kSmallint, each<json_to_integer<int16_t, kSmallint>>},
     {kCast, {kJsonb}, kInteger, each<json_to_integer<int32_t, kInteger>>},
     {kCast, {kJsonb}, kBigint, each<json_to_integer<int64_t, kBigint>>},

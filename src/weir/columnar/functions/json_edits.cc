@@ -1,10 +1,10 @@
 // Functions that modify jsonb: set, delete and concatenate. The changed parts are rewritten and the rest is copied as text.
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/json_path.h"
@@ -86,16 +86,10 @@ struct WithoutNames {
   CachedPath path;
 };
 
-int64_t items_of(std::string_view json) {
-  int64_t count = 0;
-  for (JsonItems items(json); items.next();) ++count;
-  return count;
-}
-
 void without_json_element(std::string_view json, int32_t index, std::string& out, Row& row) {
   if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete from scalar");
   if (json.front() == '{') return row.fail(SqlState::kInvalidParameterValue, "cannot delete from object using integer index");
-  int64_t place = index < 0 ? items_of(json) + index : index;
+  int64_t place = index < 0 ? json_item_count(json) + index : index;
   JsonbBuilder builder(json, out);
   for (JsonItems items(json); items.next(); --place) {
     if (place != 0) builder.add({}, items.value());
@@ -111,9 +105,7 @@ struct JsonEdit {
 };
 
 std::optional<int64_t> index_in_path(const std::string& step, size_t depth, Row& row) {
-  int64_t index = 0;
-  const auto [end, error] = std::from_chars(step.data(), step.data() + step.size(), index);
-  if (error == std::errc() && end == step.data() + step.size()) return index;
+  if (const std::optional<int64_t> index = parse_integer<int64_t>(step)) return index;
   row.fail(SqlState::kInvalidTextRepresentation,
            fmt::format("path element at position {} is not an integer: \"{}\"", depth + 1, step));
   return std::nullopt;
@@ -131,7 +123,7 @@ void edit_at(std::string_view json, const std::vector<std::string>& path, size_t
   const bool is_object = json.front() == '{';
   std::string name;
   int64_t place = -1;
-  const int64_t count = is_object ? 0 : items_of(json);
+  const int64_t count = is_object ? 0 : json_item_count(json);
   if (is_object) {
     append_json_string(name, path[depth]);
   } else {

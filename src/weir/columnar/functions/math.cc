@@ -16,9 +16,7 @@ using enum TypeKind;
 template <std::signed_integral T>
 T integer_abs(T value, Row& row) {
   if (value == std::numeric_limits<T>::min()) {
-    row.fail(SqlState::kNumericValueOutOfRange, std::is_same_v<T, int16_t>   ? "smallint out of range"
-                                                : std::is_same_v<T, int32_t> ? "integer out of range"
-                                                                             : "bigint out of range");
+    row.fail(SqlState::kNumericValueOutOfRange, kIntegerOutOfRange<T>);
     return value;
   }
   return static_cast<T>(value < 0 ? -value : value);

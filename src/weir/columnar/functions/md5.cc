@@ -5,6 +5,10 @@
 #include <cmath>
 #include <cstdint>
 #include <cstring>
+#include <span>
+
+#include "weir/base/bytes.h"
+#include "weir/columnar/binary_text.h"
 
 static_assert(std::endian::native == std::endian::little);
 
@@ -62,12 +66,7 @@ void append_md5(std::string_view text, std::string& out) {
   const size_t size = text.size() + 1 + sizeof bits <= kBlockBytes ? kBlockBytes : 2 * kBlockBytes;
   std::memcpy(last.data() + size - sizeof bits, &bits, sizeof bits);
   for (size_t at = 0; at < size; at += kBlockBytes) add_block(state, last.data() + at);
-  for (const uint32_t word : state) {
-    for (int shift = 0; shift < 32; shift += 8) {
-      out += "0123456789abcdef"[(word >> (shift + 4)) & 15];
-      out += "0123456789abcdef"[(word >> shift) & 15];
-    }
-  }
+  append_hex_bytes(as_text(std::as_bytes(std::span(state))), out);
 }
 
 }  // namespace weir::columnar

@@ -12,13 +12,6 @@ namespace {
 
 using enum TypeKind;
 
-template <typename T>
-std::string out_of_range() {
-  return std::is_same_v<T, int16_t>   ? "smallint out of range"
-         : std::is_same_v<T, int32_t> ? "integer out of range"
-                                      : "bigint out of range";
-}
-
 template <typename From, typename To>
 void widen(Frame& frame) {
   const From* const in = frame.arguments[0].values<From>();
@@ -32,16 +25,11 @@ void widen(Frame& frame) {
   }
 }
 
-template <typename To>
-To narrow(int64_t value, Row& row) {
+template <typename To, typename From>
+To narrow(From value, Row& row) {
   if (value < std::numeric_limits<To>::min() || value > std::numeric_limits<To>::max())
-    row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
+    row.fail(SqlState::kNumericValueOutOfRange, kIntegerOutOfRange<To>);
   return static_cast<To>(value);
-}
-
-template <typename From, typename To>
-To integer_to(From value, Row& row) {
-  return narrow<To>(value, row);
 }
 
 template <typename To>
@@ -49,7 +37,7 @@ To float_to(double value, Row& row) {
   const double whole = std::nearbyint(value);
   // -2^63 is a double; 2^63 - 1 is not, so the upper bound is exclusive.
   if (!(whole >= -0x1p63 && whole < 0x1p63)) {
-    row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
+    row.fail(SqlState::kNumericValueOutOfRange, kIntegerOutOfRange<To>);
     return 0;
   }
   return narrow<To>(static_cast<int64_t>(whole), row);
@@ -59,7 +47,7 @@ template <typename To>
 To numeric_to(Numeric value, Row& row) {
   const auto whole = round_to(value, 0);
   if (!whole || whole->high != static_cast<int64_t>(whole->low) >> 63) {
-    row.fail(SqlState::kNumericValueOutOfRange, out_of_range<To>());
+    row.fail(SqlState::kNumericValueOutOfRange, kIntegerOutOfRange<To>);
     return 0;
   }
   return narrow<To>(static_cast<int64_t>(whole->low), row);
@@ -67,16 +55,7 @@ To numeric_to(Numeric value, Row& row) {
 
 double numeric_to_float(Numeric value) { return to_double(value); }
 
-void numeric_to_numeric(Frame& frame) {
-  frame.result.fixed = frame.arguments[0].column().fixed;
-  apply_numeric_typmod(frame);
-}
-
-template <typename From>
-void integer_to_numeric(Frame& frame) {
-  widen<From, Numeric>(frame);
-  apply_numeric_typmod(frame);
-}
+void same_numeric(Frame& frame) { frame.result.fixed = frame.arguments[0].column().fixed; }
 
 Numeric from_float(double value, Row& row) {
   const auto made = from_double(value);
@@ -84,11 +63,6 @@ Numeric from_float(double value, Row& row) {
     row.fail(std::isfinite(value) ? SqlState::kNumericValueOutOfRange : SqlState::kFeatureNotSupported,
              std::isfinite(value) ? "value overflows numeric format" : "cannot convert NaN or infinity to numeric");
   return made.value_or(Numeric{});
-}
-
-void float_to_numeric(Frame& frame) {
-  each<from_float>(frame);
-  apply_numeric_typmod(frame);
 }
 
 template <typename From>
@@ -104,11 +78,6 @@ Numeric from_real(double value, Row& row) {
   return from_float(value, row);
 }
 
-void real_to_numeric(Frame& frame) {
-  each<from_real>(frame);
-  apply_numeric_typmod(frame);
-}
-
 void double_to_real(Frame& frame) {
   widen<double, double>(frame);
   round_to_real(frame);
@@ -120,26 +89,26 @@ int32_t boolean_to_integer(bool value) { return value ? 1 : 0; }
 constexpr Function kNumberCasts[] = {
     {kCast, {kSmallint}, kInteger, widen<int16_t, int32_t>, false},
     {kCast, {kSmallint}, kBigint, widen<int16_t, int64_t>, false},
-    {kCast, {kSmallint}, kNumeric, integer_to_numeric<int16_t>},
+    {kCast, {kSmallint}, kNumeric, with_typmod<widen<int16_t, Numeric>>},
     {kCast, {kSmallint}, kFloat8, widen<int16_t, double>, false},
-    {kCast, {kInteger}, kSmallint, each<integer_to<int32_t, int16_t>>},
+    {kCast, {kInteger}, kSmallint, each<narrow<int16_t, int32_t>>},
     {kCast, {kInteger}, kBigint, widen<int32_t, int64_t>, false},
-    {kCast, {kInteger}, kNumeric, integer_to_numeric<int32_t>},
+    {kCast, {kInteger}, kNumeric, with_typmod<widen<int32_t, Numeric>>},
     {kCast, {kInteger}, kFloat8, widen<int32_t, double>, false},
     {kCast, {kInteger}, kBoolean, each<integer_to_boolean>, false},
-    {kCast, {kBigint}, kSmallint, each<integer_to<int64_t, int16_t>>},
-    {kCast, {kBigint}, kInteger, each<integer_to<int64_t, int32_t>>},
-    {kCast, {kBigint}, kNumeric, integer_to_numeric<int64_t>},
+    {kCast, {kBigint}, kSmallint, each<narrow<int16_t, int64_t>>},
+    {kCast, {kBigint}, kInteger, each<narrow<int32_t, int64_t>>},
+    {kCast, {kBigint}, kNumeric, with_typmod<widen<int64_t, Numeric>>},
     {kCast, {kBigint}, kFloat8, widen<int64_t, double>, false},
     {kCast, {kNumeric}, kSmallint, each<numeric_to<int16_t>>},
     {kCast, {kNumeric}, kInteger, each<numeric_to<int32_t>>},
     {kCast, {kNumeric}, kBigint, each<numeric_to<int64_t>>},
-    {kCast, {kNumeric}, kNumeric, numeric_to_numeric},
+    {kCast, {kNumeric}, kNumeric, with_typmod<same_numeric>},
     {kCast, {kNumeric}, kFloat8, each<numeric_to_float>, false},
     {kCast, {kFloat8}, kSmallint, each<float_to<int16_t>>},
     {kCast, {kFloat8}, kInteger, each<float_to<int32_t>>},
     {kCast, {kFloat8}, kBigint, each<float_to<int64_t>>},
-    {kCast, {kFloat8}, kNumeric, float_to_numeric},
+    {kCast, {kFloat8}, kNumeric, with_typmod<each<from_float>>},
     {kCast, {kSmallint}, kFloat4, widen<int16_t, double>, false},
     {kCast, {kInteger}, kFloat4, each<integer_to_real<int32_t>>, false},
     {kCast, {kBigint}, kFloat4, each<integer_to_real<int64_t>>, false},
@@ -148,7 +117,7 @@ constexpr Function kNumberCasts[] = {
     {kCast, {kFloat4}, kSmallint, each<float_to<int16_t>>},
     {kCast, {kFloat4}, kInteger, each<float_to<int32_t>>},
     {kCast, {kFloat4}, kBigint, each<float_to<int64_t>>},
-    {kCast, {kFloat4}, kNumeric, real_to_numeric},
+    {kCast, {kFloat4}, kNumeric, with_typmod<each<from_real>>},
     {kCast, {kFloat4}, kFloat8, widen<double, double>, false},
     {kCast, {kBoolean}, kInteger, each<boolean_to_integer>, false},
 };

@@ -9,6 +9,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/number_pattern.h"
+#include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
@@ -98,10 +99,9 @@ class CachedNumberPattern {
  public:
   // Returns null and fails the row if the pattern is invalid.
   const NumberPattern* of(std::string_view text, Row& row) {
-    if (!is_known_ || text != text_) {
+    if (text != text_) {
       text_ = text;
       pattern_ = read_number_pattern(text);
-      is_known_ = true;
     }
     if (pattern_.error.empty()) return &pattern_;
     row.fail(SqlState::kSyntaxError, pattern_.error);
@@ -110,8 +110,7 @@ class CachedNumberPattern {
 
  private:
   std::string text_;
-  NumberPattern pattern_;
-  bool is_known_ = false;
+  NumberPattern pattern_;  // initially that of the empty text
 };
 
 struct NumericToChar {
@@ -129,10 +128,9 @@ struct NumericToChar {
     write_number(*pattern, is_negative, std::string_view(digits).substr(is_negative ? 1 : 0), out);
   }
   static Numeric power_of_shift(int digits) {
-    Numeric power = Numeric::of(1);
-    for (int i = 0; i < std::min(digits, kNumericDigitsMax - 1); ++i) power = Numeric::of(power.units() * 10);
-    return power;
+    return Numeric::of(static_cast<__int128>(detail::power_of_ten(std::min(digits, kNumericDigitsMax - 1))));
   }
+
   CachedNumberPattern known;
 };
 

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "weir/base/text.h"
+#include "weir/columnar/functions/characters.h"
 #include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
@@ -104,22 +105,6 @@ void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase
       return;
     case Word::kExponent: pattern.has_exponent = true; return;
   }
-}
-
-void add_text(NumberPattern& pattern, std::string_view& rest) {
-  std::string text;
-  if (rest[0] == '"') {
-    for (rest.remove_prefix(1); !rest.empty() && rest[0] != '"'; rest.remove_prefix(1)) {
-      if (rest[0] == '\\' && rest.size() > 1) rest.remove_prefix(1);
-      text += rest[0];
-    }
-    if (!rest.empty()) rest.remove_prefix(1);
-  } else {
-    if (rest.starts_with("\\\"")) rest.remove_prefix(1);
-    text = rest[0];
-    rest.remove_prefix(1);
-  }
-  pattern.nodes.push_back({Kind::kText, std::move(text)});
 }
 
 // Writes a number digit by digit and places its sign. `digits` may have fewer integer digits than the pattern.
@@ -276,7 +261,7 @@ NumberPattern read_number_pattern(std::string_view rest) {
     const auto* const word =
         std::ranges::find_if(kWords, [&](const PatternWord& one) { return begins_with_word(rest, one.name); });
     if (word == std::end(kWords)) {
-      add_text(pattern, rest);
+      pattern.nodes.push_back({Kind::kText, take_pattern_literal(rest)});
       continue;
     }
     add_word(pattern, *word, rest[0] < 'a');

@@ -59,29 +59,19 @@ double cube_root(double value) {
   return std::copysign(std::ldexp(root - excess / (3 * square), exponent), value);
 }
 
-Numeric power_result(const NumericResult& result, Row& row) {
-  if (result) return *result;
-  if (result.error() == NumericFault::kDivisionByZero) {
-    row.fail(SqlState::kDivisionByZero, "division by zero");
-  } else {
-    row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
-  }
-  return {};
-}
-
 Numeric numeric_root(Numeric value, Row& row) { return check_root_domain(value, row) ? square_root_of(value) : Numeric{}; }
 Numeric numeric_exponential(Numeric value, Row& row) {
-  return row.charge(kNumericPowerUnits) ? power_result(exponential_of(value), row) : Numeric{};
+  return row.charge(kNumericPowerUnits) ? numeric_result(exponential_of(value), row) : Numeric{};
 }
 Numeric natural_logarithm(Numeric value, Row& row) {
-  return check_logarithm_domain(value, row) ? power_result(logarithm_of(value), row) : Numeric{};
+  return check_logarithm_domain(value, row) ? numeric_result(logarithm_of(value), row) : Numeric{};
 }
 Numeric logarithm_to_base(Numeric base, Numeric value, Row& row) {
-  return check_logarithm_domain(base, value, row) ? power_result(logarithm_of(value, base), row) : Numeric{};
+  return check_logarithm_domain(base, value, row) ? numeric_result(logarithm_of(value, base), row) : Numeric{};
 }
 Numeric decimal_logarithm(Numeric value, Row& row) { return logarithm_to_base(Numeric::of(10), value, row); }
 Numeric numeric_power(Numeric base, Numeric exponent, Row& row) {
-  return check_power_domain(base, exponent, row) ? power_result(power_of(base, exponent), row) : Numeric{};
+  return check_power_domain(base, exponent, row) ? numeric_result(power_of(base, exponent), row) : Numeric{};
 }
 
 // For a function that also has a definition in math_v1.cc.

@@ -390,11 +390,6 @@ constexpr Function kPatterns[] = {
 
 // Functions that return arrays.
 
-Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& arguments) {
-  for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {kText}));
-  return array_of(kText);
-}
-
 // Returns null and fails the row if the pattern or the flags are invalid.
 RecentPattern* pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
@@ -480,10 +475,10 @@ void split_by_pattern(const ArrayRow& row) {
 }
 
 constexpr ArrayFunction kPatternArrays[] = {
-    {"regexp_match", 2, 3, pattern_type, first_match},
-    {"regexp_matches", 2, 3, pattern_type, all_matches},
-    {"regexp_split_to_array", 2, 3, pattern_type, split_by_pattern},
-    {"regexp_split_to_table", 2, 3, pattern_type, split_by_pattern},
+    {"regexp_match", 2, 3, texts_to_texts, first_match},
+    {"regexp_matches", 2, 3, texts_to_texts, all_matches},
+    {"regexp_split_to_array", 2, 3, texts_to_texts, split_by_pattern},
+    {"regexp_split_to_table", 2, 3, texts_to_texts, split_by_pattern},
 };
 
 }  // namespace

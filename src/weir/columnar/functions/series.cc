@@ -8,6 +8,7 @@
 #include "weir/base/work_scope.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/fixed_type.h"
 #include "weir/columnar/functions/text_search.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/row.h"
@@ -22,23 +23,11 @@ using Arguments = std::vector<ExpressionPtr>;
 
 constexpr int64_t kElementsMax = 10'000'000;
 
-std::string key_of_row(const Column& column, uint32_t row) {
-  std::string key;
-  append_key(key, column, row);
-  return key;
-}
-
 void all_subscripts(const ArrayRow& row) {
   ColumnBuilder numbers({kInteger});
   const auto length = static_cast<int32_t>(row.elements(0)->rows);
   for (int32_t i = 0; row.get<int32_t>(1) == 1 && i < length; ++i) numbers.add(row.first_subscript(0) + i);
   row.out.add_text(array_from(*numbers.finish()));
-}
-
-Result<Type> subscripts_type(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(convert_to_array(name, arguments, 0));
-  WEIR_CHECK(convert(arguments, 1, {kInteger}));
-  return array_of(kInteger);
 }
 
 Result<Type> series_type(std::string_view name, Arguments& arguments) {
@@ -59,18 +48,10 @@ Result<Type> series_type(std::string_view name, Arguments& arguments) {
 std::optional<bool> is_ascending(const ArrayRow& row) {
   if (row.arguments.size() < 3) return true;
   const ColumnPtr step = row.value(2);
-  std::string key, zero;
-  append_key(key, *step, 0);
   ColumnBuilder none(step->type);
-  if (step->type.kind == kInterval)
-    none.add(Interval{});
-  else if (step->type.kind == kNumeric)
-    none.add(Numeric{});
-  else if (step->type.kind == kBigint)
-    none.add(int64_t{0});
-  else
-    none.add(int32_t{0});
-  append_key(zero, *none.finish(), 0);
+  with_fixed_type(step->type.kind, [&](auto zero) { none.add(zero); });
+  const std::string key = key_at(*step, 0);
+  const std::string zero = key_at(*none.finish(), 0);
   if (key == zero) return std::nullopt;
   return key > zero;
 }
@@ -107,16 +88,15 @@ void series(const ArrayRow& row) {
     step = row.value(2);
   } else {
     const Result<ExpressionPtr> one = make_cast(make_literal({{kInteger}, int64_t{1}}), next->type);
-    Batch nothing{.schema = nullptr, .columns = {}, .weights = {}, .rows = 1};
     RowErrors none;
-    step = (*one)->evaluate(nothing, nullptr, none);
+    step = (*one)->evaluate({.rows = 1}, nullptr, none);
   }
   const Result<ExpressionPtr> sum = make_call("+", {make_column(0, next->type, "a"), make_column(1, step->type, "b")});
-  const std::string last = key_of_row(*row.value(1), 0);
+  const std::string last = key_at(*row.value(1), 0);
   const bool is_too_long = least_series_steps(row, *step) > kElementsMax;
   std::string array;
   for (int64_t count = 0; !is_work_interrupted(); ++count) {
-    const std::string key = key_of_row(*next, 0);
+    const std::string key = key_at(*next, 0);
     if (*is_up ? key > last : key < last) break;
     if (count == kElementsMax || is_too_long)
       return row.fail(SqlState::kProgramLimitExceeded,
@@ -159,11 +139,6 @@ void integer_series(const ArrayRow& row) {
 }
 
 // Splitting strings.
-
-Result<Type> texts_to_texts(std::string_view, Arguments& arguments) {
-  for (size_t i = 0; i < arguments.size(); ++i) WEIR_CHECK(convert(arguments, i, {kText}));
-  return array_of(kText);
-}
 
 // A NULL delimiter splits into characters. A part equal to the third argument becomes NULL.
 void parts_of_text(const ArrayRow& row) {
@@ -249,12 +224,6 @@ void names_of_json(const ArrayRow& row) {
 }
 
 // information_schema._pg_expandarray: each element with its position. jsonb stands in for the record type: {"n": 1, "x": 5}.
-
-Result<Type> expandarray_type(std::string_view name, Arguments& arguments) {
-  WEIR_CHECK(convert_to_array(name, arguments, 0));
-  return array_of(kJsonb);
-}
-
 void expand_array(const ArrayRow& row) {
   const ColumnPtr elements = row.elements(0);
   ColumnBuilder pairs({kJsonb});
@@ -277,8 +246,8 @@ constexpr ArrayFunction kSeries[] = {
     {"json_each", 1, 1, json_to_array<kJsonb>, values_of_json<kJsonb>},
     {"jsonb_each_text", 1, 1, json_to_array<kText>, values_of_json<kText>},
     {"json_each_text", 1, 1, json_to_array<kText>, values_of_json<kText>},
-    {"generate_subscripts", 2, 2, subscripts_type, all_subscripts},
-    {"_pg_expandarray", 1, 1, expandarray_type, expand_array},
+    {"generate_subscripts", 2, 2, returning<array_and_integer, kArray, kInteger>, all_subscripts},
+    {"_pg_expandarray", 1, 1, returning<one_array, kArray, kJsonb>, expand_array},
     {"generate_series", 2, 3, series_type, integer_series},
     {"string_to_array", 2, 3, texts_to_texts, parts_of_text, false},
     {"string_to_table", 2, 3, texts_to_texts, parts_of_text, false},

@@ -1,5 +1,6 @@
 // Bitwise and two-variable statistical aggregates. Each takes arrays of all values of a group, which the SQL binder collects.
 #include <cmath>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -95,26 +96,22 @@ Result<Type> integer_array_type(std::string_view name, std::vector<ExpressionPtr
   return Type{kBigint};
 }
 
-int64_t both_bits(int64_t a, int64_t b) { return a & b; }
-int64_t any_bits(int64_t a, int64_t b) { return a | b; }
-int64_t odd_bits(int64_t a, int64_t b) { return a ^ b; }
-
-template <int64_t (*combine)(int64_t, int64_t)>
+template <typename Combine>
 void bits_of_all(const ArrayRow& row) {
   const ColumnPtr values = row.elements(0);
   std::optional<int64_t> bits;
   for (uint32_t i = 0; i < values->rows; ++i) {
     if (values->is_null(i)) continue;
     const auto value = values->get<int64_t>(i);
-    bits = bits ? combine(*bits, value) : value;
+    bits = bits ? Combine()(*bits, value) : value;
   }
   bits ? row.out.add(*bits) : row.out.add_null();
 }
 
 constexpr ArrayFunction kStatistics[] = {
-    {"bit_and", 1, 1, integer_array_type, bits_of_all<both_bits>},
-    {"bit_or", 1, 1, integer_array_type, bits_of_all<any_bits>},
-    {"bit_xor", 1, 1, integer_array_type, bits_of_all<odd_bits>},
+    {"bit_and", 1, 1, integer_array_type, bits_of_all<std::bit_and<>>},
+    {"bit_or", 1, 1, integer_array_type, bits_of_all<std::bit_or<>>},
+    {"bit_xor", 1, 1, integer_array_type, bits_of_all<std::bit_xor<>>},
     {"corr", 2, 2, two_columns<kFloat8>, of_both<correlation>},
     {"covar_pop", 2, 2, two_columns<kFloat8>, of_both<covariance>},
     {"covar_samp", 2, 2, two_columns<kFloat8>, of_both<sample_covariance>},

@@ -172,11 +172,6 @@ Interval read_interval(std::string_view text, Row& row) {
   return value.value_or(Interval{});
 }
 
-void numeric_from_text(Frame& frame) {
-  each<read_numeric>(frame);
-  apply_numeric_typmod(frame);
-}
-
 void write_boolean(bool value, std::string& out) { out += value ? "true" : "false"; }
 
 template <typename T>
@@ -199,7 +194,7 @@ constexpr Function kTextCasts[] = {
     {kCast, {kText}, kSmallint, integer_from_text<int16_t, kSmallint>},
     {kCast, {kText}, kInteger, integer_from_text<int32_t, kInteger>},
     {kCast, {kText}, kBigint, integer_from_text<int64_t, kBigint>},
-    {kCast, {kText}, kNumeric, numeric_from_text},
+    {kCast, {kText}, kNumeric, with_typmod<each<read_numeric>>},
     {kCast, {kText}, kFloat4, each<read_float<float, kFloat4>>},
     {kCast, {kText}, kFloat8, each<read_float<double, kFloat8>>},
     {kCast, {kText}, kTime, each<read_time_of_day>},

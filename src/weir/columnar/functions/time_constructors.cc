@@ -56,13 +56,7 @@ Interval justify_interval(Interval value, Row& row) {
     value.days -= kJustifiedMonthDays;
     ++value.months;
   }
-  if (value.days > 0 && value.microseconds < 0) {
-    value.microseconds += kDayUs;
-    --value.days;
-  } else if (value.days < 0 && value.microseconds > 0) {
-    value.microseconds -= kDayUs;
-    ++value.days;
-  }
+  carry(value.microseconds, value.days, kDayUs, row);
   return value;
 }
 

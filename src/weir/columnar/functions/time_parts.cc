@@ -187,10 +187,9 @@ class CachedUnit {
   template <typename Act>
   auto with(std::string_view name, Row& row, Act act) {
     using Value = typename std::invoke_result_t<Act, TimeUnit>::value_type;
-    if (!is_known_ || name != name_) {
+    if (name != name_) {
       name_ = name;
       unit_ = find_time_unit(name);
-      is_known_ = true;
     }
     if (!unit_) {
       row.fail(SqlState::kInvalidParameterValue, fmt::format("unit \"{}\" not recognized for type {}", name, name_of({kind})));
@@ -204,8 +203,7 @@ class CachedUnit {
 
  private:
   std::string name_;
-  std::optional<TimeUnit> unit_;
-  bool is_known_ = false;
+  std::optional<TimeUnit> unit_;  // the empty name has none
 };
 
 // The fields that grow with the time are infinite too, and the cyclic ones are NULL.

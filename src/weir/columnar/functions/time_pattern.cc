@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "weir/base/text.h"
+#include "weir/columnar/functions/characters.h"
 
 namespace weir::columnar {
 
@@ -115,15 +116,6 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
   return written.has_value();
 }
 
-// Quoted text is literal. A backslash escapes the next character.
-void take_quoted(std::string_view& rest, std::string& text) {
-  for (rest.remove_prefix(1); !rest.empty() && rest[0] != '"'; rest.remove_prefix(1)) {
-    if (rest[0] == '\\' && rest.size() > 1) rest.remove_prefix(1);
-    text += rest[0];
-  }
-  if (!rest.empty()) rest.remove_prefix(1);
-}
-
 }  // namespace
 
 std::vector<TimeFormatNode> read_time_pattern(std::string_view rest) {
@@ -146,12 +138,8 @@ std::vector<TimeFormatNode> read_time_pattern(std::string_view rest) {
         rest.remove_prefix(ordinal.size());
         break;
       }
-    } else if (rest.starts_with('"')) {
-      take_quoted(rest, piece.text);
     } else if (!rest.empty()) {
-      if (rest.starts_with("\\\"")) rest.remove_prefix(1);
-      piece.text = rest[0];
-      rest.remove_prefix(1);
+      piece.text = take_pattern_literal(rest);
     }
     pieces.push_back(std::move(piece));
   }

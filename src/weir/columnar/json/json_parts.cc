@@ -127,6 +127,12 @@ bool JsonItems::next() {
   return true;
 }
 
+int64_t json_item_count(std::string_view json) {
+  int64_t count = 0;
+  for (JsonItems items(json); items.next();) ++count;
+  return count;
+}
+
 std::optional<std::string_view> json_field(std::string_view json, std::string_view name) {
   if (json.front() != '{') return std::nullopt;
   for (JsonItems fields(json); fields.next();) {
@@ -138,10 +144,8 @@ std::optional<std::string_view> json_field(std::string_view json, std::string_vi
 std::optional<std::string_view> json_element(std::string_view json, int64_t index) {
   if (json.front() == '{') return std::nullopt;
   if (is_json_scalar(json)) return index == 0 || index == -1 ? std::optional(json) : std::nullopt;
-  if (index < 0) {
-    for (JsonItems items(json); items.next();) ++index;
-    if (index < 0) return std::nullopt;
-  }
+  if (index < 0) index += json_item_count(json);
+  if (index < 0) return std::nullopt;
   for (JsonItems items(json); items.next(); --index) {
     if (index == 0) return items.value();
   }

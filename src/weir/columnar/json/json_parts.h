@@ -31,6 +31,9 @@ class JsonItems {
   std::string_view value_;
 };
 
+// The number of fields of an object or elements of an array.
+int64_t json_item_count(std::string_view json);
+
 // Returns nullopt if the field is missing or `json` is not an object. `name` is quoted, as by append_json_string.
 std::optional<std::string_view> json_field(std::string_view json, std::string_view name);
 // `index` counts from 0, or from -1 at the end. A scalar acts as an array of one element.

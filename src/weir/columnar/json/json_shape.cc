@@ -1,7 +1,6 @@
 #include "weir/columnar/json/json_shape.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include "weir/base/assert.h"
@@ -15,9 +14,7 @@ namespace {
 
 TypeKind type_of_number(std::string_view number) {
   if (number.find_first_of("eE") != std::string_view::npos) return TypeKind::kFloat8;
-  int64_t whole = 0;
-  const auto [end, error] = std::from_chars(number.data(), number.data() + number.size(), whole);
-  if (error == std::errc() && end == number.data() + number.size()) return TypeKind::kBigint;
+  if (parse_integer<int64_t>(number)) return TypeKind::kBigint;
   const auto digits = std::ranges::count_if(number, [](char c) { return c >= '0' && c <= '9'; });
   return digits <= kNumericDigitsMax ? TypeKind::kNumeric : TypeKind::kFloat8;
 }

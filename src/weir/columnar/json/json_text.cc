@@ -1,10 +1,10 @@
 #include "weir/columnar/json/json_text.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/base/text_file.h"
 #include "weir/codec/nested_json.h"
 #include "weir/columnar/json/plain_jsonb.h"
@@ -65,10 +65,7 @@ void append_value(std::string& out, const JsonValue& value) {
 // Parses four hexadecimal digits.
 std::optional<uint32_t> read_unit(std::string_view written) {
   constexpr size_t kDigits = 4;
-  uint32_t unit = 0;
-  if (written.size() < kDigits) return std::nullopt;
-  const auto [end, error] = std::from_chars(written.data(), written.data() + kDigits, unit, 16);
-  return error == std::errc() && end == written.data() + kDigits ? std::optional(unit) : std::nullopt;
+  return written.size() < kDigits ? std::nullopt : parse_integer<uint32_t>(written.substr(0, kDigits), {.base = 16});
 }
 
 // Consumes the digits after \u. A code point above U+FFFF is a surrogate pair.

@@ -54,12 +54,7 @@ std::optional<int64_t> parse_json_integer(std::string_view token) {
   const std::string_view digits = token.substr(is_negative ? 1 : 0);
   if (digits.empty() || (digits.front() == '0' && digits.size() > 1)) return std::nullopt;
   constexpr size_t kSafeDigits = 18;
-  if (digits.size() > kSafeDigits) {
-    int64_t value = 0;
-    const auto [end, error] = std::from_chars(token.data(), token.data() + token.size(), value);
-    if (error != std::errc() || end != token.data() + token.size()) return std::nullopt;
-    return value;
-  }
+  if (digits.size() > kSafeDigits) return parse_integer<int64_t>(token);
   int64_t value = 0;
   for (const char c : digits) {
     if (!is_json_digit(c)) return std::nullopt;

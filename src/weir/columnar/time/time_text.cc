@@ -36,18 +36,13 @@ std::string fraction_text(int64_t microseconds) {
   return text;
 }
 
-std::string clock_text(int64_t microseconds) {
-  return fmt::format("{:02}:{:02}:{:02}{}", microseconds / kHourUs, microseconds % kHourUs / kMinuteUs,
-                     microseconds % kMinuteUs / kSecondUs, fraction_text(microseconds % kSecondUs));
-}
-
 std::string infinity_text(int64_t time) { return time < 0 ? "-infinity" : "infinity"; }
 
 std::string moment_text(int64_t microseconds, char between, std::string_view zone) {
   if (is_infinite_time(microseconds)) return infinity_text(microseconds);
   const int64_t days = detail::floor_days(microseconds);
   const auto [date, is_bc] = civil_text(days);
-  return fmt::format("{}{}{}{}{}", date, between, clock_text(microseconds - days * kDayUs), zone, is_bc ? " BC" : "");
+  return fmt::format("{}{}{}{}{}", date, between, time_of_day_text(microseconds - days * kDayUs), zone, is_bc ? " BC" : "");
 }
 
 }  // namespace
@@ -58,7 +53,11 @@ std::string date_text(int32_t days) {
   return is_bc ? date + " BC" : date;
 }
 
-std::string time_of_day_text(int64_t microseconds) { return clock_text(microseconds); }
+std::string time_of_day_text(int64_t microseconds) {
+  return fmt::format("{:02}:{:02}:{:02}{}", microseconds / kHourUs, microseconds % kHourUs / kMinuteUs,
+                     microseconds % kMinuteUs / kSecondUs, fraction_text(microseconds % kSecondUs));
+}
+
 std::string timestamp_text(int64_t microseconds) { return moment_text(microseconds, ' ', ""); }
 std::string timestamptz_text(TimestampUs microseconds) {
   const int64_t local = session_zone().to_local(microseconds);
