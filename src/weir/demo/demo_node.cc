@@ -26,9 +26,7 @@ constexpr size_t kLogTailBytes = 2000;
 
 Task<Result<Duration>> DemoNode::start(runtime::StopToken stop) {
   runtime::Executor& executor = env_.executor;
-  Result<Child> child = Child::start(arguments_, log_);
-  if (!child) co_return fail(child.error());
-  child_ = std::move(*child);
+  WEIR_CO_TRY(child_, Child::start(arguments_, log_));
   const MonoTime began = executor.now();
   for (;;) {
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kReadyPollInterval, stop));

@@ -21,9 +21,8 @@ Task<Result<void>> EventProducer::send_one(const ScenarioEvent& event, std::opti
   value_.clear();
   append_json(value_, event);
   const std::string key = fmt::format("shopper-{}", event.user);
-  const Result<client::Delivery> sent = co_await producer_.send(
-      {.topic = topic_, .partition = partition, .key = as_bytes(key), .value = as_bytes(value_)}, patience);
-  if (!sent) co_return fail(sent.error());
+  const client::OutRecord record{.topic = topic_, .partition = partition, .key = as_bytes(key), .value = as_bytes(value_)};
+  WEIR_CO_CHECK(co_await producer_.send(record, patience));
   expected_.apply(event);
   if (collects_purchases_ && event.action == ScenarioAction::kPurchase) purchases_.push_back(event);
   time_us_ = event.at_us;

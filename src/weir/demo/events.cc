@@ -3,11 +3,12 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <functional>
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
+#include "weir/base/text.h"
 #include "weir/command/command.h"
 #include "weir/command/output.h"
 #include "weir/command/own_process.h"
@@ -140,11 +141,10 @@ int write_story(const EventsArgs& args) {
 
 // "0/2": the first of two shares.
 Result<void> parse_share(const std::string& text, EventsArgs& into) {
-  const char* const end = text.data() + text.size();
-  const auto [slash, no_share] = std::from_chars(text.data(), end, into.share);
-  const bool has_slash = no_share == std::errc() && slash != end && *slash == '/';
-  const auto [last, no_shares] = std::from_chars(has_slash ? slash + 1 : end, end, into.shares);
-  if (has_slash && no_shares == std::errc() && last == end && into.share < into.shares) return {};
+  std::string_view rest = text;
+  into.share = parse_integer<uint32_t>(take_part(rest, '/')).value_or(UINT32_MAX);
+  into.shares = parse_integer<uint32_t>(rest).value_or(0);
+  if (into.share < into.shares) return {};
   return fail(ErrorCode::kInvalidArgument, "invalid value for --share: expected I/N, such as 0/2");
 }
 

@@ -19,6 +19,10 @@ uint32_t price_of(uint32_t product) {
   return static_cast<uint32_t>(split_mix(state) % 400) * 100 + 199 - 100;
 }
 
+std::string product_name(uint32_t product) {
+  return fmt::format("{} {} {}", kQualities[product % 10], kThings[product / 10 % 10], kSeries[product / 100 % 5]);
+}
+
 }  // namespace
 
 std::string_view name_of(ShopAction action) { return kShopActionNames[static_cast<size_t>(action)]; }
@@ -57,17 +61,11 @@ ShopEvent ShopEvents::next() {
   return event;
 }
 
-std::string_view product_name(uint32_t product, std::string& buffer) {
-  buffer = fmt::format("{} {} {}", kQualities[product % 10], kThings[product / 10 % 10], kSeries[product / 100 % 5]);
-  return buffer;
-}
-
 void append_line(std::string& to, const ShopEvent& event, int64_t sent_ms) {
-  std::string name;
   to += fmt::format(
       "user-{}\t{{\"seq\":{},\"event\":\"{}\",\"user\":{},\"session\":{},\"product\":{},\"name\":\"{}\",\"price\":{}.{:02}",
       event.user, event.seq, name_of(event.action), event.user, event.session, event.product,
-      product_name(event.product, name), event.price_cents / 100, event.price_cents % 100);
+      product_name(event.product), event.price_cents / 100, event.price_cents % 100);
   if (event.quantity > 0) to += fmt::format(",\"quantity\":{}", event.quantity);
   if (event.action == ShopAction::kView) to += fmt::format(",\"from\":\"{}\"", kPages[event.seq % 4]);
   if (sent_ms >= 0) to += fmt::format(",\"sent_ms\":{}", sent_ms);

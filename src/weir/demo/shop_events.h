@@ -48,6 +48,5 @@ class ShopEvents {
 
 // Appends "user-42<TAB>{...}\n". `sent_ms` below 0: without that field.
 void append_line(std::string& to, const ShopEvent& event, int64_t sent_ms);
-std::string_view product_name(uint32_t product, std::string& buffer);
 
 }  // namespace weir::demo

@@ -1,9 +1,11 @@
 #include "weir/demo/shop_tally.h"
 
-#include <charconv>
 #include <optional>
 
 #include <fmt/format.h>
+
+#include "weir/base/split.h"
+#include "weir/base/text.h"
 
 namespace weir::demo {
 
@@ -21,30 +23,32 @@ std::optional<std::string_view> field_of(std::string_view json, std::string_view
 }
 
 template <typename Number>
-bool read_number(std::string_view text, Number& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
-template <typename Number>
 bool read_field(std::string_view json, std::string_view name, Number& number) {
-  const auto text = field_of(json, name);
-  return text && read_number(*text, number);
+  const std::optional<Number> value = parse_integer<Number>(field_of(json, name).value_or(""));
+  if (value) number = *value;
+  return value.has_value();
 }
 
 // "12.05" in cents.
 bool read_cents(std::string_view text, uint32_t& cents) {
-  const size_t point = text.find('.');
-  uint32_t whole = 0;
-  uint32_t part = 0;
-  if (point == std::string_view::npos || text.size() - point != 3) return false;
-  if (!read_number(text.substr(0, point), whole) || !read_number(text.substr(point + 1), part)) return false;
-  cents = whole * 100 + part;
+  const std::optional<uint32_t> whole = parse_integer<uint32_t>(take_part(text, '.'));
+  const std::optional<uint32_t> part = parse_integer<uint32_t>(text);
+  if (!whole || !part || text.size() != 2) return false;
+  cents = *whole * 100 + *part;
   return true;
 }
 
 std::unexpected<Error> not_an_event(std::string_view json, std::string_view what) {
   return fail(ErrorCode::kCorruptMessage, fmt::format("invalid shop event without {}: {}", what, json.substr(0, 100)));
+}
+
+void add_tally(UserTally& sum, const UserTally& other) {
+  sum.events += other.events;
+  sum.views += other.views;
+  sum.carts += other.carts;
+  sum.purchases += other.purchases;
+  sum.in_cart += other.in_cart;
+  sum.revenue_cents += other.revenue_cents;
 }
 
 }  // namespace
@@ -68,27 +72,12 @@ void ShopTally::apply(const ShopEvent& event) {
 }
 
 void ShopTally::merge(const ShopTally& other) {
-  for (const auto& [id, theirs] : other.users_) {
-    UserTally& user = users_[id];
-    user.events += theirs.events;
-    user.views += theirs.views;
-    user.carts += theirs.carts;
-    user.purchases += theirs.purchases;
-    user.in_cart += theirs.in_cart;
-    user.revenue_cents += theirs.revenue_cents;
-  }
+  for (const auto& [id, theirs] : other.users_) add_tally(users_[id], theirs);
 }
 
 UserTally ShopTally::total() const {
   UserTally total;
-  for (const auto& [id, user] : users_) {
-    total.events += user.events;
-    total.views += user.views;
-    total.carts += user.carts;
-    total.purchases += user.purchases;
-    total.in_cart += user.in_cart;
-    total.revenue_cents += user.revenue_cents;
-  }
+  for (const auto& [id, user] : users_) add_tally(total, user);
   return total;
 }
 
@@ -104,15 +93,14 @@ std::string ShopTally::text() const {
 Result<ShopTally> ShopTally::parse(std::string_view text) {
   ShopTally tally;
   while (!text.empty()) {
-    std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    std::string_view line = take_part(text, '\n');
     const std::string_view whole = line;
     uint64_t numbers[7] = {};
     size_t count = 0;
     for (; count < std::size(numbers) && !line.empty(); ++count) {
-      const std::string_view word = line.substr(0, line.find(' '));
-      if (!read_number(word, numbers[count])) break;
-      line.remove_prefix(std::min(line.size(), word.size() + 1));
+      const std::optional<uint64_t> number = parse_integer<uint64_t>(take_part(line, ' '));
+      if (!number) break;
+      numbers[count] = *number;
     }
     if (count != std::size(numbers) || !line.empty() || numbers[0] > UINT32_MAX) {
       return fail(ErrorCode::kCorruptMessage, fmt::format("invalid line in the saved totals: {}", whole.substr(0, 100)));

@@ -1,5 +1,8 @@
 #include "weir/demo/verification.h"
 
+#include <concepts>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "weir/codec/json.h"
@@ -12,21 +15,16 @@ namespace {
 
 using codec::JsonValue;
 
-class Comparison {
- public:
-  explicit Comparison(Verification& verification) : verification_(verification) {}
+void add_difference(Verification& verification, std::string message) {
+  if (verification.differences.size() < Verification::kDifferencesMax) verification.differences.push_back(std::move(message));
+}
 
-  void expect(std::string_view what, std::string_view field, int64_t wanted, std::optional<int64_t> found) {
-    if (found && *found == wanted) return;
-    add(fmt::format("{}: {} is {}, expected {}", what, field, found ? fmt::format("{}", *found) : "missing", wanted));
-  }
-  void add(std::string message) {
-    if (verification_.differences.size() < Verification::kDifferencesMax) verification_.differences.push_back(std::move(message));
-  }
-
- private:
-  Verification& verification_;
-};
+void expect(Verification& verification, std::string_view what, std::string_view field, std::integral auto wanted,
+            std::optional<int64_t> found) {
+  if (found && std::cmp_equal(*found, wanted)) return;
+  const std::string shown = found ? std::to_string(*found) : "missing";
+  add_difference(verification, fmt::format("{}: {} is {}, expected {}", what, field, shown, wanted));
+}
 
 std::optional<int64_t> whole(const JsonValue& row, std::string_view name) { return member_or_null(row, name).whole; }
 
@@ -63,103 +61,96 @@ runtime::Task<Result<JsonValue>> rows_of(runtime::Environment& env, runtime::End
 }
 
 void compare_users(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
-  Comparison compare(verification);
   size_t wanted = 0;
   for (const auto& [id, user] : expected.users()) wanted += user.views > 0 ? 1 : 0;
-  compare.expect("views_per_user", "the number of rows", static_cast<int64_t>(wanted), static_cast<int64_t>(rows.items.size()));
+  expect(verification, "views_per_user", "the number of rows", wanted, std::ssize(rows.items));
   for (const JsonValue& row : rows.items) {
     const int64_t id = whole(row, "user_id").value_or(-1);
     const auto user = expected.users().find(id);
     const std::string what = fmt::format("views_per_user of {}", id);
     if (user == expected.users().end()) {
-      compare.add(what + ": unexpected shopper");
+      add_difference(verification, what + ": unexpected shopper");
       continue;
     }
-    compare.expect(what, "views", static_cast<int64_t>(user->second.views), whole(row, "views"));
-    compare.expect(what, "products", static_cast<int64_t>(user->second.products.size()), whole(row, "products"));
+    expect(verification, what, "views", user->second.views, whole(row, "views"));
+    expect(verification, what, "products", user->second.products.size(), whole(row, "products"));
   }
   verification.users = rows.items.size();
 }
 
 void compare_carts(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
-  Comparison compare(verification);
   size_t wanted = 0;
   for (const auto& [id, user] : expected.users()) wanted += user.has_cart ? 1 : 0;
-  compare.expect("carts", "the number of rows", static_cast<int64_t>(wanted), static_cast<int64_t>(rows.items.size()));
+  expect(verification, "carts", "the number of rows", wanted, std::ssize(rows.items));
   for (const JsonValue& row : rows.items) {
     const int64_t id = whole(row, "user_id").value_or(-1);
     const auto user = expected.users().find(id);
     const std::string what = fmt::format("carts of {}", id);
     if (user == expected.users().end()) {
-      compare.add(what + ": unexpected shopper");
+      add_difference(verification, what + ": unexpected shopper");
       continue;
     }
-    compare.expect(what, "items", user->second.items, whole(row, "items"));
-    compare.expect(what, "worth in cents", user->second.value_cents, cents(row, "worth"));
+    expect(verification, what, "items", user->second.items, whole(row, "items"));
+    expect(verification, what, "worth in cents", user->second.value_cents, cents(row, "worth"));
   }
   verification.carts = rows.items.size();
 }
 
 void compare_hours(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
-  Comparison compare(verification);
-  compare.expect("conversion", "the number of rows", static_cast<int64_t>(expected.hours().size()),
-                 static_cast<int64_t>(rows.items.size()));
+  expect(verification, "conversion", "the number of rows", expected.hours().size(), std::ssize(rows.items));
   for (const JsonValue& row : rows.items) {
     const std::string& text = member_or_null(row, "window_start").text;
     const auto hour = expected.hours().find(columnar::parse_timestamptz(text).value_or(-1));
     const std::string what = fmt::format("conversion of {}", text);
     if (hour == expected.hours().end()) {
-      compare.add(what + ": unexpected hour");
+      add_difference(verification, what + ": unexpected hour");
       continue;
     }
-    const auto count = [](size_t number) { return static_cast<int64_t>(number); };
-    compare.expect(what, "lookers", count(hour->second.viewers.size()), whole(row, "lookers"));
-    compare.expect(what, "buyers", count(hour->second.buyers.size()), whole(row, "buyers"));
-    compare.expect(what, "views", count(hour->second.views), whole(row, "views"));
-    compare.expect(what, "clicks", count(hour->second.clicks), whole(row, "clicks"));
-    compare.expect(what, "carts", count(hour->second.carts), whole(row, "carts"));
-    compare.expect(what, "purchases", count(hour->second.purchases), whole(row, "purchases"));
+    expect(verification, what, "lookers", hour->second.viewers.size(), whole(row, "lookers"));
+    expect(verification, what, "buyers", hour->second.buyers.size(), whole(row, "buyers"));
+    expect(verification, what, "views", hour->second.views, whole(row, "views"));
+    expect(verification, what, "clicks", hour->second.clicks, whole(row, "clicks"));
+    expect(verification, what, "carts", hour->second.carts, whole(row, "carts"));
+    expect(verification, what, "purchases", hour->second.purchases, whole(row, "purchases"));
   }
   verification.hours = rows.items.size();
 }
 
 void compare_recommendations(const JsonValue& rows, const ExpectedResults& expected, Verification& verification) {
-  Comparison compare(verification);
   size_t wanted = 0;
   for (uint32_t product = 0; product < catalogue().size(); ++product) wanted += expected.recommendations().best(product).size();
-  compare.expect("also_viewed", "the number of rows", static_cast<int64_t>(wanted), static_cast<int64_t>(rows.items.size()));
+  expect(verification, "also_viewed", "the number of rows", wanted, std::ssize(rows.items));
   for (const JsonValue& row : rows.items) {
     const int64_t product_id = whole(row, "product_id").value_or(0);
     const int64_t place = whole(row, "place").value_or(0);
     const std::string what = fmt::format("also_viewed of product {}, place {}", product_id, place);
     const auto best = expected.recommendations().best(static_cast<uint32_t>(product_id - 1));
     if (place < 1 || static_cast<size_t>(place) > best.size()) {
-      compare.add(what + ": unexpected row");
+      add_difference(verification, what + ": unexpected row");
       continue;
     }
-    compare.expect(what, "other_id", best[static_cast<size_t>(place - 1)].product + 1, whole(row, "other_id"));
-    compare.expect(what, "times", best[static_cast<size_t>(place - 1)].times, whole(row, "times"));
+    expect(verification, what, "other_id", best[static_cast<size_t>(place - 1)].product + 1, whole(row, "other_id"));
+    expect(verification, what, "times", best[static_cast<size_t>(place - 1)].times, whole(row, "times"));
   }
   verification.recommendations = rows.items.size();
 }
 
 // An email recommends the product that was the best when it was due.
 void compare_recommended(const JsonValue& firing, const JsonValue& row, uint32_t product, const ExpectedResults& expected,
-                         Comparison& compare) {
+                         Verification& verification) {
   const JsonValue* const recommended = row.field("recommended");
   const int64_t due_us = whole(firing, "due").value_or(0) * 1000;
   const std::optional<uint32_t> best = expected.recommendations().best_before(product, due_us);
   const std::string_view wanted = best ? catalogue()[*best].name : "rest of our range";
   if (recommended == nullptr || recommended->text != wanted)
-    compare.add(fmt::format("an email about product {} does not recommend the {}", product + 1, wanted));
+    add_difference(verification, fmt::format("an email about product {} does not recommend the {}", product + 1, wanted));
 }
 
 void compare_mails(const JsonValue& response, const ExpectedResults& expected, int64_t until_us, Verification& verification) {
-  Comparison compare(verification);
   std::set<ExpectedResults::Pair> left = expected.emails(until_us);
   const JsonValue* const firings = response.field("firings");
   if (firings == nullptr) {
-    compare.add("the alert response has no firings");
+    add_difference(verification, "the alert response has no firings");
     return;
   }
   for (const JsonValue& firing : firings->items) {
@@ -168,19 +159,20 @@ void compare_mails(const JsonValue& response, const ExpectedResults& expected, i
     if (state == nullptr || row == nullptr) continue;
     if (state->text != "sent" && state->text != "missed") {
       if (state->text != "cancelled")
-        compare.add(fmt::format("the firing for shopper {} has state {}", whole(*row, "user_id").value_or(-1), state->text));
+        add_difference(verification,
+                       fmt::format("the firing for shopper {} has state {}", whole(*row, "user_id").value_or(-1), state->text));
       continue;
     }
     ++(state->text == "sent" ? verification.emails : verification.missed);
     const ExpectedResults::Pair pair{whole(*row, "user_id").value_or(-1),
                                      static_cast<uint32_t>(whole(*row, "product_id").value_or(0) - 1)};
-    compare_recommended(firing, *row, pair.second, expected, compare);
+    compare_recommended(firing, *row, pair.second, expected, verification);
     if (left.erase(pair) == 0)
-      compare.add(
-          fmt::format("shopper {} received an unexpected or duplicate email about product {}", pair.first, pair.second + 1));
+      add_difference(verification, fmt::format("shopper {} received an unexpected or duplicate email about product {}",
+                                               pair.first, pair.second + 1));
   }
   for (const ExpectedResults::Pair& pair : left)
-    compare.add(fmt::format("shopper {} received no email about product {}", pair.first, pair.second + 1));
+    add_difference(verification, fmt::format("shopper {} received no email about product {}", pair.first, pair.second + 1));
 }
 
 }  // namespace
