@@ -12,9 +12,6 @@ namespace {
 std::unexpected<Error> malformed(std::string_view message) {
   return fail(SqlState::kProtocolViolation, fmt::format("invalid {} message", message));
 }
-std::unexpected<Error> missing_statement(std::string_view name) {
-  return fail(SqlState::kInvalidSqlStatementName, fmt::format("prepared statement \"{}\" does not exist", name));
-}
 std::unexpected<Error> missing_portal(std::string_view name) {
   return fail(SqlState::kInvalidCursorName, fmt::format("portal \"{}\" does not exist", name));
 }
@@ -157,7 +154,7 @@ Task<Result<void>> Session::bind(Reader* fields) {
   const std::string name(read_cstring(*fields));
   const std::string_view statement = read_cstring(*fields);
   const auto prepared = prepared_.find(statement);
-  if (prepared == prepared_.end()) co_return missing_statement(statement);
+  if (prepared == prepared_.end()) co_return undefined_statement(statement);
   WEIR_CO_TRY(const std::vector<Format> formats, read_formats(*fields));
   const size_t count = read_count(*fields);
   const std::vector<Oid>& types = prepared->second.parameters;
@@ -186,7 +183,7 @@ Task<Result<void>> Session::describe(Reader* fields) {
   if (fields->failed()) co_return malformed("Describe");
   if (is_statement) {
     const auto found = prepared_.find(name);
-    if (found == prepared_.end()) co_return missing_statement(name);
+    if (found == prepared_.end()) co_return undefined_statement(name);
     co_return co_await describe_statement(name, &found->second);
   }
   const auto found = portals_.find(name);

@@ -27,9 +27,10 @@ void MessageWriter::text(std::string_view value) {
 }
 void MessageWriter::end() { out_.patch(length_offset_, static_cast<int32_t>(out_.size() - length_offset_)); }
 
-void MessageWriter::authentication_ok() {
+void MessageWriter::authentication(int32_t code, std::string_view data) {
   begin('R');
-  out_.i32(0);
+  out_.i32(code);
+  out_.bytes(as_bytes(data));
   end();
 }
 void MessageWriter::request_sasl(std::span<const std::string_view> mechanisms) {
@@ -40,17 +41,8 @@ void MessageWriter::request_sasl(std::span<const std::string_view> mechanisms) {
   end();
 }
 
-void MessageWriter::request_cleartext_password() {
-  begin('R');
-  out_.i32(3);  // AuthenticationCleartextPassword
-  end();
-}
-
 void MessageWriter::sasl_message(std::string_view message, bool is_last) {
-  begin('R');
-  out_.i32(is_last ? 12 : 11);  // AuthenticationSASLFinal, AuthenticationSASLContinue
-  out_.bytes(as_bytes(message));
-  end();
+  authentication(is_last ? 12 : 11, message);  // AuthenticationSASLFinal, AuthenticationSASLContinue
 }
 
 void MessageWriter::parameter_status(std::string_view name, std::string_view value) {

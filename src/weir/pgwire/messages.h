@@ -42,11 +42,11 @@ Format format_at(std::span<const Format> formats, size_t column);
 
 class MessageWriter {
  public:
-  void authentication_ok();
+  void authentication_ok() { authentication(0); }
   // AuthenticationSASL, then AuthenticationSASLContinue or AuthenticationSASLFinal.
   void request_sasl(std::span<const std::string_view> mechanisms);
   void sasl_message(std::string_view message, bool is_last);
-  void request_cleartext_password();
+  void request_cleartext_password() { authentication(3); }  // AuthenticationCleartextPassword
   void parameter_status(std::string_view name, std::string_view value);
   void backend_key_data(int32_t process, int32_t secret);
   void ready_for_query(TransactionStatus transaction);
@@ -77,6 +77,7 @@ class MessageWriter {
   void begin(char type);
   void text(std::string_view value);
   void end();
+  void authentication(int32_t code, std::string_view data = {});
 
   Writer out_;
   size_t length_offset_ = 0;

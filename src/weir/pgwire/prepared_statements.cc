@@ -10,10 +10,6 @@
 namespace weir::pgwire {
 namespace {
 
-std::unexpected<Error> undefined_statement(std::string_view name) {
-  return fail(SqlState::kInvalidSqlStatementName, fmt::format("prepared statement \"{}\" does not exist", name));
-}
-
 // A query whose select list is made of pieces of the client's statement, so that the engine resolves or evaluates them.
 class SelectList {
  public:
@@ -57,6 +53,10 @@ Result<void> add_literals(const RowReader& row, const std::vector<Oid>& types, s
 }
 
 }  // namespace
+
+std::unexpected<Error> undefined_statement(std::string_view name) {
+  return fail(SqlState::kInvalidSqlStatementName, fmt::format("prepared statement \"{}\" does not exist", name));
+}
 
 Result<void> check_result_types(const std::optional<columnar::Schema>& description, const RowReader* rows) {
   const auto kind_of = [](const columnar::Field& field) { return field.type.kind; };

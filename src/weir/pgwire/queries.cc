@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/engine/own_writes.h"
 #include "weir/pgwire/positions.h"
@@ -23,11 +24,7 @@ columnar::Value text_value(std::string text) { return {.type = {.kind = columnar
 // Returns the result's text as one row per line.
 std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {
   std::vector<std::vector<columnar::Value>> rows;
-  for (std::string_view rest = result.text; !rest.empty();) {
-    const size_t end = rest.find('\n');
-    rows.push_back({text_value(std::string(rest.substr(0, end)))});
-    rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
-  }
+  for (std::string_view rest = result.text; !rest.empty();) rows.push_back({text_value(std::string(take_part(rest, '\n')))});
   return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(engine::text_columns(result.tag)), rows,
                                      engine::Warnings());
 }

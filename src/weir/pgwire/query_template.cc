@@ -1,10 +1,10 @@
 #include "weir/pgwire/query_template.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "weir/base/is_among.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/sql/parser/lexer.h"
 
@@ -74,8 +74,7 @@ std::optional<QueryTemplate> QueryTemplate::of(std::string_view query, std::span
   for (size_t i = 0; i + 1 < tokens.size(); positions.advance(tokens[i++])) {
     const sql::Token& token = tokens[i];
     if (token.kind == sql::TokenKind::kParameter) {
-      size_t number = 0;
-      std::from_chars(token.text.data() + 1, token.text.data() + token.text.size(), number);
+      const auto number = parse_prefix<size_t>(std::string_view(token.text).substr(1));
       if (number < 1 || number > types.size()) return std::nullopt;
       if (i > 0 && precedes_row_count(tokens[i - 1])) {
         made.row_counts_.push_back({made.text_.size(), number - 1});

@@ -218,6 +218,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   runtime::TaskGroup watcher_tasks_;
 };
 
+std::unexpected<Error> undefined_statement(std::string_view name);
 // Errors: 0A000 if a prepared statement's columns no longer have the types described to the client.
 Result<void> check_result_types(const std::optional<columnar::Schema>& description, const RowReader* rows);
 

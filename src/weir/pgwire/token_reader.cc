@@ -1,17 +1,15 @@
 #include "weir/pgwire/token_reader.h"
 
-#include <algorithm>
-
 #include <fmt/format.h>
+
+#include "weir/base/split.h"
 
 namespace weir::pgwire {
 
 bool TokenReader::take_keywords(std::string_view words) {
   size_t count = 0;
-  for (size_t at = 0; at < words.size(); ++count) {
-    const size_t end = std::min(words.find(' ', at), words.size());
-    if (!peek(count).is_word(words.substr(at, end - at))) return false;
-    at = end + 1;
+  for (; !words.empty(); ++count) {
+    if (!peek(count).is_word(take_part(words, ' '))) return false;
   }
   position_ += count;
   return true;

@@ -127,7 +127,10 @@ void add_fixed(Writer& out, T value) {
   out.integer(value);
 }
 
-void add_binary(Writer& out, const columnar::Value& value);
+void add_sized(Writer& out, std::string_view bytes) {
+  out.i32(static_cast<int32_t>(bytes.size()));
+  out.bytes(as_bytes(bytes));
+}
 
 // Writes the number of dimensions, a has-nulls flag, the element type, the length and the lower bound, then the elements.
 void add_array(Writer& out, const columnar::Value& value) {
@@ -171,12 +174,7 @@ void add_binary(Writer& out, const columnar::Value& value) {
       return;
     }
     case TypeKind::kUuid:
-    case TypeKind::kBytea: {
-      const auto& bytes = std::get<std::string>(value.datum);
-      out.i32(static_cast<int32_t>(bytes.size()));
-      out.bytes(as_bytes(bytes));
-      return;
-    }
+    case TypeKind::kBytea: return add_sized(out, std::get<std::string>(value.datum));
     case TypeKind::kArray: return add_array(out, value);
     default: {
       const std::string text = columnar::text_of(value);
@@ -187,8 +185,6 @@ void add_binary(Writer& out, const columnar::Value& value) {
     }
   }
 }
-
-Result<std::string> binary_text(Oid type, ByteView bytes);
 
 // Returns an array literal such as {"a",NULL}.
 Result<std::string> array_text(Reader& reader) {
@@ -209,7 +205,7 @@ Result<std::string> array_text(Reader& reader) {
       text += "NULL";
       continue;
     }
-    WEIR_TRY(const std::string one, binary_text(element, reader.bytes(static_cast<size_t>(length))));
+    WEIR_TRY(const std::string one, text_of_binary(element, reader.bytes(static_cast<size_t>(length))));
     text += '"';
     for (const char c : one) {
       if (c == '"' || c == '\\') text += '\\';
@@ -220,7 +216,9 @@ Result<std::string> array_text(Reader& reader) {
   return text + "}";
 }
 
-Result<std::string> binary_text(Oid type, ByteView bytes) {
+}  // namespace
+
+Result<std::string> text_of_binary(Oid type, ByteView bytes) {
   Reader reader(bytes);
   std::string text;
   const auto value_of = [&](TypeKind kind, int64_t value) {
@@ -289,8 +287,6 @@ Result<std::string> binary_text(Oid type, ByteView bytes) {
   return text;
 }
 
-}  // namespace
-
 Oid oid_of(const columnar::Type& type) {
   if (type.oid_alias == columnar::OidAlias::kPlainOid) return kOid;
   if (type.oid_alias == columnar::OidAlias::kNameArray) return kNames;
@@ -309,29 +305,23 @@ int16_t size_of(const columnar::Type& type) {
 void add_value(Writer& out, const columnar::Value& value, Format format) {
   if (value.is_null()) return out.i32(-1);
   if (format == Format::kBinary) return add_binary(out, value);
-  const std::string text = columnar::text_of(value);
-  out.i32(static_cast<int32_t>(text.size()));
-  out.bytes(as_bytes(text));
+  add_sized(out, columnar::text_of(value));
 }
 
 void add_cell(Writer& out, const columnar::Column& column, const columnar::Type& type, uint32_t row, Format format) {
   if (column.is_null(row)) return out.i32(-1);
   const TypeKind kind = column.type.kind;
   if (kind == TypeKind::kText) {
-    out.i32(static_cast<int32_t>(column.text(row).size()));
-    out.bytes(as_bytes(column.text(row)));
+    add_sized(out, column.text(row));
   } else if (format == Format::kText && (kind == TypeKind::kBigint || kind == TypeKind::kInteger)) {
     const fmt::format_int digits(kind == TypeKind::kBigint ? column.get<int64_t>(row) : column.get<int32_t>(row));
-    out.i32(static_cast<int32_t>(digits.size()));
-    out.bytes(as_bytes(std::string_view(digits.data(), digits.size())));
+    add_sized(out, {digits.data(), digits.size()});
   } else {
     columnar::Value value = column.value(row);
     if (format == Format::kBinary) value.type.oid_alias = type.oid_alias;
     add_value(out, value, format);
   }
 }
-
-Result<std::string> text_of_binary(Oid type, ByteView bytes) { return binary_text(type, bytes); }
 
 std::string quoted(std::string_view text) {
   std::string out = "'";
@@ -359,7 +349,7 @@ Result<ParameterText> parameter_text(Oid type, Format format, std::optional<Byte
   if (!bytes) return std::nullopt;
   std::string text(as_text(*bytes));
   if (format == Format::kBinary) {
-    WEIR_TRY(text, binary_text(type, *bytes));
+    WEIR_TRY(text, text_of_binary(type, *bytes));
   }
   if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
   return text;
