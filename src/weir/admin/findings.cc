@@ -16,7 +16,6 @@ namespace weir::admin {
 namespace {
 
 constexpr double kLowDiskShare = 0.10;
-constexpr size_t kNamesMax = 5;
 constexpr size_t kRecommendedReplicas = 3;
 // A directory is full as soon as a batch does not fit above the reserve.
 constexpr int64_t kFullDiskSlackMax = 4 << 20;
@@ -25,23 +24,9 @@ void say(Findings& findings, Severity severity, std::string about, std::string w
   findings.push_back({severity, std::move(about), std::move(what), std::move(advice)});
 }
 
-std::string value_of(const Options& options, std::string_view name, std::string otherwise = "") {
-  const auto found = options.find(name);
-  return found == options.end() ? otherwise : found->second;
-}
-
-// The elements of "a,b,c".
-std::vector<std::string_view> elements_of(std::string_view list) {
-  std::vector<std::string_view> elements;
-  while (!list.empty()) {
-    elements.push_back(take_part(list, ','));
-  }
-  return elements;
-}
-
 // Of a listener by the map "NAME:PROTOCOL,..."; one that is not in it speaks what its name says.
 std::string_view protocol_of(std::string_view name, std::string_view map) {
-  for (const std::string_view pair : elements_of(map)) {
+  for (const std::string_view pair : nonempty_parts(map, ",")) {
     const size_t colon = pair.find(':');
     if (colon != std::string_view::npos && pair.substr(0, colon) == name) return pair.substr(colon + 1);
   }
@@ -51,31 +36,24 @@ std::string_view protocol_of(std::string_view name, std::string_view map) {
 // Listeners of "NAME://host:port,..." that are reachable from elsewhere and speak PLAINTEXT or SSL without asking who it is.
 std::vector<std::string> open_listeners(const Options& options) {
   std::vector<std::string> found;
-  const std::string protocols = value_of(options, "listener.security.protocol.map");
-  const std::string controller_names = value_of(options, "controller.listener.names");
-  const std::vector<std::string_view> controllers = elements_of(controller_names);
-  const std::string listeners = value_of(options, "listeners");
-  for (const std::string_view one : elements_of(listeners)) {
-    const size_t mark = one.find("://");
-    const size_t colon = one.rfind(':');
-    if (mark == std::string_view::npos || colon <= mark) continue;
-    const std::string_view name = one.substr(0, mark);
-    std::string_view host = one.substr(mark + 3, colon - mark - 3);
+  const std::vector<std::string_view> controllers = nonempty_parts(option_of(options, "controller.listener.names"), ",");
+  for (const auto& [name, protocol, address] : listeners_of(options, "listeners")) {
+    if (!address.contains(':')) continue;
+    std::string_view host = address.substr(0, address.rfind(':'));
     if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    const std::string_view protocol = protocol_of(name, protocols);
-    const bool asks = protocol.starts_with("SASL_") || (protocol == "SSL" && value_of(options, "ssl.client.auth") == "required");
+    const bool asks = protocol.starts_with("SASL_") || (protocol == "SSL" && option_of(options, "ssl.client.auth") == "required");
     const bool is_controller = std::ranges::find(controllers, name) != controllers.end();
-    if (!asks && !is_loopback_address(host) && !is_controller) found.emplace_back(one);
+    if (!asks && !is_loopback_address(host) && !is_controller) found.push_back(fmt::format("{}://{}", name, address));
   }
   return found;
 }
 
 }  // namespace
 
-std::string some_names(const std::vector<std::string>& names) {
+std::string some_names(const std::vector<std::string>& names, size_t shown_max) {
   std::string text;
-  for (size_t i = 0; i < std::min(kNamesMax, names.size()); ++i) text += (i == 0 ? "" : ", ") + names[i];
-  if (names.size() > kNamesMax) text += fmt::format(" and {} more", names.size() - kNamesMax);
+  for (size_t i = 0; i < std::min(shown_max, names.size()); ++i) text += (i == 0 ? "" : ", ") + names[i];
+  if (names.size() > shown_max) text += fmt::format(" and {} more", names.size() - shown_max);
   return text;
 }
 
@@ -99,11 +77,27 @@ Options options_to_check(const std::vector<client::ConfigEntry>& entries) {
   return options;
 }
 
-bool has_tiered_storage(const Options& options) { return !value_of(options, "weir.tier.url").empty(); }
+std::string_view option_of(const Options& options, std::string_view name) {
+  const auto found = options.find(name);
+  return found == options.end() ? std::string_view() : std::string_view(found->second);
+}
+
+std::vector<Listener> listeners_of(const Options& options, std::string_view option) {
+  std::vector<Listener> listeners;
+  for (const std::string_view one : nonempty_parts(option_of(options, option), ",")) {
+    const size_t mark = one.find("://");
+    if (mark == std::string_view::npos) continue;
+    const std::string_view name = one.substr(0, mark);
+    listeners.push_back({name, protocol_of(name, option_of(options, "listener.security.protocol.map")), one.substr(mark + 3)});
+  }
+  return listeners;
+}
+
+bool has_tiered_storage(const Options& options) { return !option_of(options, "weir.tier.url").empty(); }
 
 int64_t disk_reserve(const client::LogDir& dir, const Options& options) {
   // Only Weir keeps a part of the disk free.
-  const int64_t configured = std::strtoll(value_of(options, "weir.disk.reserve.bytes.max", "0").c_str(), nullptr, 10);
+  const int64_t configured = std::strtoll(std::string(option_of(options, "weir.disk.reserve.bytes.max")).c_str(), nullptr, 10);
   return configured >= 0 ? configured : default_disk_reserve(dir.total_bytes);
 }
 
@@ -183,7 +177,7 @@ void check_disk(std::string about, const client::LogDir& dir, const Options& opt
 
 void check_options(std::string about, const Options& options, size_t brokers, Findings& findings) {
   const size_t before = findings.size();
-  if (value_of(options, "unclean.leader.election.enable") == "true") {
+  if (option_of(options, "unclean.leader.election.enable") == "true") {
     say(findings, Severity::kWarning, about,
         "unclean.leader.election.enable=true: an out-of-sync replica can become leader, which loses acknowledged records",
         fmt::format("weir config set {} --reset unclean.leader.election.enable", about));
@@ -196,14 +190,14 @@ void check_options(std::string about, const Options& options, size_t brokers, Fi
   if (brokers >= 3) {
     for (const std::string_view name :
          {"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"}) {
-      if (value_of(options, name) == "1") {
+      if (option_of(options, name) == "1") {
         say(findings, Severity::kWarning, about,
             fmt::format("{}=1 with {} brokers: topics created with this setting have only one replica", name, brokers),
             fmt::format("set {}=3", name));
       }
     }
   }
-  if (value_of(options, "auto.create.topics.enable") == "true") {
+  if (option_of(options, "auto.create.topics.enable") == "true") {
     say(findings, Severity::kWarning, about, "auto.create.topics.enable=true: a misspelled topic name creates a topic",
         "set auto.create.topics.enable=false and create topics with weir topic create");
   }
@@ -214,16 +208,16 @@ void check_topic_options(const client::Topic& topic, const Options& options, Fin
   const std::string about = fmt::format("topic {}", topic.name);
   size_t copies = 0;
   for (const client::Partition& one : topic.partitions) copies = std::max(copies, one.replicas.size());
-  const std::string flush = value_of(options, "weir.flush.on.ack");
+  const std::string_view flush = option_of(options, "weir.flush.on.ack");
   const bool is_weir = options.contains("weir.flush.on.ack");
-  const bool flushes = is_weir ? flush != "false" : value_of(options, "flush.messages") == "1";
+  const bool flushes = is_weir ? flush != "false" : option_of(options, "flush.messages") == "1";
   if (copies == 1 && !flushes) {
     say(findings, Severity::kWarning, about,
         fmt::format("one replica, and writes are acknowledged before fsync: a power failure can lose acknowledged records"),
         is_weir ? fmt::format("weir config set topic {} --reset weir.flush.on.ack", topic.name)
                 : std::string("increase the replication factor, or set flush.messages=1"));
   }
-  const std::string insync = value_of(options, "min.insync.replicas");
+  const std::string insync(option_of(options, "min.insync.replicas"));
   if (copies >= 3 && insync == "1") {
     const bool would_block =
         std::ranges::any_of(topic.partitions, [](const client::Partition& one) { return one.isr.size() == 1; });
@@ -238,7 +232,7 @@ void check_topic_options(const client::Topic& topic, const Options& options, Fin
                     copies == 1 ? "" : "s", is_weir ? "" : ", and older versions of Kafka reject writes with acks=all"),
         fmt::format("weir config set topic {} min.insync.replicas={}", topic.name, copies));
   }
-  if (value_of(options, "unclean.leader.election.enable") == "true") {
+  if (option_of(options, "unclean.leader.election.enable") == "true") {
     say(findings, Severity::kWarning, about, "unclean.leader.election.enable=true: acknowledged records may be lost",
         fmt::format("weir config set topic {} --reset unclean.leader.election.enable", topic.name));
   }

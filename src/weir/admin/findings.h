@@ -29,7 +29,7 @@ inline Finding not_checked(std::string about, std::string what, std::string advi
 }
 
 // Returns a list like "a, b, c and 12 more".
-std::string some_names(const std::vector<std::string>& names);
+std::string some_names(const std::vector<std::string>& names, size_t shown_max = 5);
 
 // Options of a broker by name.
 using Options = std::map<std::string, std::string, std::less<>>;
@@ -38,6 +38,17 @@ Options options_of(const std::vector<client::ConfigEntry>& entries);
 // Like options_of(), but without the defaults that a check must not warn about: those that Weir adapts to the number of brokers
 // or replicas, and auto.create.topics.enable.
 Options options_to_check(const std::vector<client::ConfigEntry>& entries);
+
+// Empty if the option is missing.
+std::string_view option_of(const Options& options, std::string_view name);
+
+struct Listener {
+  std::string_view name;
+  std::string_view protocol;  // from listener.security.protocol.map, or else the name
+  std::string_view address;
+};
+// Parses an option of the form "NAME://host:port,...". The result points into `options`.
+std::vector<Listener> listeners_of(const Options& options, std::string_view option);
 
 bool has_tiered_storage(const Options& options);
 // The space that the broker with these options keeps free.

@@ -16,9 +16,7 @@ namespace {
 constexpr int64_t kTrailingMarkerOffsets = 1;
 
 int64_t limit_of(const Options& options, std::string_view name) {
-  const auto found = options.find(name);
-  const int64_t limit = found == options.end() ? -1 : parse_prefix<int64_t>(found->second, -1);
-  return limit < 0 ? -1 : limit;
+  return std::max<int64_t>(-1, parse_prefix<int64_t>(option_of(options, name), -1));
 }
 
 // Assumes that the records of the partition have the same size.
@@ -31,8 +29,7 @@ bool is_near_size_limit(const RetainedPartition& partition, Offset next, int64_t
 }  // namespace
 
 RetainedTopic retention_limits(const Options& options) {
-  const auto policy = options.find("cleanup.policy");
-  if (policy == options.end() || !policy->second.contains("delete")) return {};
+  if (!option_of(options, "cleanup.policy").contains("delete")) return {};
   return {limit_of(options, "retention.ms"), limit_of(options, "retention.bytes"), {}};
 }
 

@@ -53,8 +53,7 @@ class RetentionProbe {
     const client::Resource resource{client::ResourceType::kTopic, topic->name};
     WEIR_CO_TRY(const auto entries, co_await admin_.describe_configs(resource, patience()));
     const Options options = options_of(entries);
-    const auto list = options.find(kRetentionReadersOption);
-    const RetentionReaders held(list == options.end() ? std::string_view() : std::string_view(list->second));
+    const RetentionReaders held(option_of(options, kRetentionReadersOption));
     std::map<bool, RetainedTopic> described;  // by whether retention waits for the reader
     for (const TopicReader* const reader : readers) {
       const bool is_held = held.covers(reader->group);

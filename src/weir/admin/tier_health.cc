@@ -47,9 +47,7 @@ struct StalledUploads {
 };
 
 bool is_upload_late(Duration waiting, const Options& options) {
-  int64_t interval_ms = 30'000;
-  if (const auto found = options.find("remote.log.manager.task.interval.ms"); found != options.end())
-    interval_ms = parse_prefix(found->second, interval_ms);
+  const auto interval_ms = parse_prefix<int64_t>(option_of(options, "remote.log.manager.task.interval.ms"), 30'000);
   return waiting >= kUploadLagMin && waiting / 1ms / kTaskIntervalsBehindMax >= interval_ms;
 }
 
@@ -128,8 +126,7 @@ Task<void> check_inherited_compaction(client::Cluster* cluster, const std::vecto
 }
 
 bool writes_to_tier(const Options& options) {
-  const auto found = options.find("weir.tier.read.only");
-  return has_tiered_storage(options) && (found == options.end() || found->second != "true");
+  return has_tiered_storage(options) && option_of(options, "weir.tier.read.only") != "true";
 }
 
 void report_tier_problems(const std::string& about, const TierProblems& problems, const std::string& failure_advice,
@@ -201,7 +198,7 @@ Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId,
       continue;
     }
     report_tier_problems(about, find_tier_problems(*directories, options, stalled), advice, findings);
-    if (const auto policy = options.find("log.cleanup.policy"); policy != options.end() && policy->second.contains("compact"))
+    if (option_of(options, "log.cleanup.policy").contains("compact"))
       co_await check_inherited_compaction(cluster, *directories, about, findings);
     storage[id] = std::move(*directories);
   }

@@ -30,24 +30,17 @@ std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs 
   return message;
 }
 
-std::optional<int64_t> time_retention_ms(const TopicOptions& options) {
-  const auto value_of = [&](std::string_view name) {
-    const auto found = options.find(name);
-    return found == options.end() ? std::string() : found->second;
-  };
-  if (!value_of("cleanup.policy").contains("delete") || value_of("message.timestamp.type") == "LogAppendTime")
-    return std::nullopt;
-  const Result<int64_t> retention = parse_number<int64_t>(value_of("retention.ms"), {0});
+std::optional<int64_t> time_retention_ms(const admin::Options& options) {
+  if (!admin::option_of(options, "cleanup.policy").contains("delete")) return std::nullopt;
+  if (admin::option_of(options, "message.timestamp.type") == "LogAppendTime") return std::nullopt;
+  const Result<int64_t> retention = parse_number<int64_t>(admin::option_of(options, "retention.ms"), {0});
   return retention ? std::optional(*retention) : std::nullopt;
 }
 
 Task<std::optional<int64_t>> fetch_retention_ms(ClientContext& context, std::string topic) {
   const auto entries =
       co_await context.admin.describe_configs({client::ResourceType::kTopic, std::move(topic)}, context.patience());
-  TopicOptions options;
-  for (const client::ConfigEntry& one : entries.value_or(std::vector<client::ConfigEntry>()))
-    options[one.name] = one.value.value_or("");
-  co_return time_retention_ms(options);
+  co_return entries ? time_retention_ms(admin::options_of(*entries)) : std::nullopt;
 }
 
 }  // namespace weir::cli

@@ -5,10 +5,10 @@
 // Shard: confined to a single shard.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
 
+#include "weir/admin/findings.h"
 #include "weir/cli/cluster_command.h"
 
 namespace weir::cli {
@@ -18,8 +18,7 @@ namespace weir::cli {
 std::optional<std::string> timestamp_warning(TimestampMs timestamp, TimestampMs now, std::optional<int64_t> retention_ms);
 
 // time_retention_ms returns a topic's retention by record timestamp, or nullopt if none applies. Performs no I/O.
-using TopicOptions = std::map<std::string, std::string, std::less<>>;
-std::optional<int64_t> time_retention_ms(const TopicOptions& options);
+std::optional<int64_t> time_retention_ms(const admin::Options& options);
 // Fetches the topic's configuration and returns time_retention_ms, or nullopt if the request fails.
 Task<std::optional<int64_t>> fetch_retention_ms(ClientContext& context, std::string topic);
 

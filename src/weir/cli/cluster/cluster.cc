@@ -140,11 +140,8 @@ std::string roles_of(const ClusterState& state, BrokerId id) {
 std::string address_of(const ClusterReport& report, const client::RegisteredBroker& broker) {
   const auto facts = report.facts.find(broker.id);
   if (broker.endpoint.port != 0 || facts == report.facts.end()) return broker.endpoint.text();
-  const auto advertised = facts->second.options.find("advertised.listeners");
-  if (advertised == facts->second.options.end()) return broker.endpoint.text();
-  const std::string first = advertised->second.substr(0, advertised->second.find(','));
-  const size_t mark = first.find("://");
-  return mark == std::string::npos ? broker.endpoint.text() : first.substr(mark + 3);
+  const std::vector<admin::Listener> advertised = admin::listeners_of(facts->second.options, "advertised.listeners");
+  return advertised.empty() ? broker.endpoint.text() : std::string(advertised.front().address);
 }
 
 void print_nodes(const ClusterReport& report) {

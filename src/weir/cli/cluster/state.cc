@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/findings.h"
 #include "weir/admin/nodes.h"
 #include "weir/base/amounts.h"
 #include "weir/base/parse_prefix.h"
@@ -171,11 +172,6 @@ Task<Result<void>> wait_for_reassignments(ClientContext& context) {
   }
 }
 
-std::string abbreviated_list(const std::vector<std::string>& names) {
-  std::string text;
-  for (size_t i = 0; i < std::min(names.size(), kNamesShownMax); ++i) text += (i == 0 ? "" : ", ") + names[i];
-  if (names.size() > kNamesShownMax) text += fmt::format(" and {} more", names.size() - kNamesShownMax);
-  return text;
-}
+std::string abbreviated_list(const std::vector<std::string>& names) { return admin::some_names(names, kNamesShownMax); }
 
 }  // namespace weir::cli

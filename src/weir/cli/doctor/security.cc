@@ -11,16 +11,13 @@
 #include "weir/node/listeners.h"
 
 namespace weir::cli {
+
+using admin::option_of;
 namespace {
 
 constexpr size_t kRulesNamedMax = 20;
 constexpr int64_t kMillisecondsPerDay = 86'400'000;
 constexpr int64_t kCertificateDaysMin = 30;  // generated certificates are renewed earlier
-
-std::string_view option_of(const Options& options, std::string_view name) {
-  const auto found = options.find(name);
-  return found == options.end() ? std::string_view() : std::string_view(found->second);
-}
 
 bool has_word(std::string_view list, std::string_view word) {
   for (size_t at = list.find(word); at != std::string_view::npos; at = list.find(word, at + 1)) {
@@ -31,18 +28,8 @@ bool has_word(std::string_view list, std::string_view word) {
   return false;
 }
 
-// Returns whether a listener in "NAME://host:port,..." uses `protocol`, according to the map "NAME:PROTOCOL,..." or else its
-// name.
-bool has_listener_of(std::string_view protocol, std::string_view listeners, std::string_view map) {
-  const std::string all = fmt::format(",{},", map);
-  for (std::string_view rest = listeners; !rest.empty();) {
-    const std::string_view one = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(one.size() + 1, rest.size()));
-    const std::string_view name = one.substr(0, one.find("://"));
-    const bool is_mapped = all.find(fmt::format(",{}:", name)) != std::string::npos;
-    if (is_mapped ? all.find(fmt::format(",{}:{},", name, protocol)) != std::string::npos : name == protocol) return true;
-  }
-  return false;
+bool has_listener_of(std::string_view protocol, const Options& options) {
+  return std::ranges::count(admin::listeners_of(options, "listeners"), protocol, &admin::Listener::protocol) > 0;
 }
 
 // Checks the OAUTHBEARER configuration.
@@ -65,9 +52,7 @@ void check_listeners(const std::string& subject, const Options& options, Finding
   const auto warn = [&](std::string what, std::string advice) {
     findings.push_back({Severity::kWarning, subject, std::move(what), std::move(advice)});
   };
-  const std::string_view listeners = option_of(options, "listeners");
-  const std::string_view protocols = option_of(options, "listener.security.protocol.map");
-  const bool has_plaintext_sasl = has_listener_of("SASL_PLAINTEXT", listeners, protocols);
+  const bool has_plaintext_sasl = has_listener_of("SASL_PLAINTEXT", options);
   const bool takes_plain = has_word(option_of(options, "sasl.enabled.mechanisms"), "PLAIN");
   if (has_plaintext_sasl && takes_plain) {
     warn("PLAIN over SASL_PLAINTEXT sends passwords unencrypted", "use SASL_SSL on that listener, or use SCRAM");
@@ -75,7 +60,7 @@ void check_listeners(const std::string& subject, const Options& options, Finding
   if (has_word(option_of(options, "sasl.enabled.mechanisms"), "OAUTHBEARER"))
     check_tokens(subject, options, has_plaintext_sasl, findings);
   const bool has_rules = !option_of(options, "authorizer.class.name").empty();
-  const bool authenticates = has_plaintext_sasl || has_listener_of("SASL_SSL", listeners, protocols);
+  const bool authenticates = has_plaintext_sasl || has_listener_of("SASL_SSL", options);
   if (authenticates && !has_rules) {
     warn("no authorizer is configured, so every authenticated user has full access",
          "set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users");

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "weir/tls/certificate.h"
 #include "weir/tls/chain.h"
 
@@ -12,30 +10,12 @@ namespace {
 
 constexpr Duration kHandshakeTimeout = 3s;
 
-std::string_view value_in(const Options& options, std::string_view name) {
-  const auto found = options.find(name);
-  return found == options.end() ? std::string_view() : std::string_view(found->second);
-}
-
-// Returns "SSL" for EXTERNAL in "EXTERNAL:SSL,INTERNAL:PLAINTEXT". An unmapped listener name is its own protocol.
-std::string protocol_of_listener(std::string_view name, std::string_view protocols) {
-  const std::string all = fmt::format(",{},", protocols);
-  const size_t at = all.find(fmt::format(",{}:", name));
-  if (at == std::string::npos) return std::string(name);
-  const size_t begin = at + name.size() + 2;
-  return all.substr(begin, all.find(',', begin) - begin);
-}
-
 }  // namespace
 
 std::optional<runtime::Endpoint> tls_listener_address(const Options& options) {
-  const std::string_view protocols = value_in(options, "listener.security.protocol.map");
-  for (std::string_view rest = value_in(options, "advertised.listeners"); !rest.empty();) {
-    const std::string_view one = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(one.size() + 1, rest.size()));
-    const size_t mark = one.find("://");
-    if (mark == std::string_view::npos || !protocol_of_listener(one.substr(0, mark), protocols).ends_with("SSL")) continue;
-    if (auto address = runtime::Endpoint::parse(one.substr(mark + 3))) return address;
+  for (const admin::Listener& listener : admin::listeners_of(options, "advertised.listeners")) {
+    if (!listener.protocol.ends_with("SSL")) continue;
+    if (auto address = runtime::Endpoint::parse(listener.address)) return address;
   }
   return std::nullopt;
 }

@@ -71,14 +71,13 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
 }  // namespace
 
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options) {
-  const auto option = options.find(kHttpListenerOption);
-  if (option == options.end() || option->second.empty()) return {};
+  std::string_view address = admin::option_of(options, kHttpListenerOption);
+  if (address.empty()) return {};
   const bool is_local = is_loopback_address(broker.host);
   const bool has_tls = tls_listener_address(options).has_value();
   const auto url = [&](std::string_view scheme, int port) {
     return fmt::format("{}{}", scheme, runtime::Endpoint{broker.host, static_cast<uint16_t>(port)}.text());
   };
-  std::string_view address = option->second;
   std::string_view scheme = has_tls && !is_local ? "https://" : "http://";
   if (address == kDefaultHttpListener) {
     if (!is_local && !has_tls) return {};

@@ -1,9 +1,9 @@
 // weir user add.
-#include <algorithm>
 #include <filesystem>
 
 #include <fmt/format.h>
 
+#include "weir/admin/findings.h"
 #include "weir/base/amounts.h"
 #include "weir/base/text.h"
 #include "weir/cli/acl/rule.h"
@@ -96,27 +96,13 @@ struct LoginListener {
   std::string mechanisms = {};  // its sasl.enabled.mechanisms
 };
 
-std::string option_value(const std::vector<client::ConfigEntry>& options, std::string_view name) {
-  const auto found = std::ranges::find(options, name, &client::ConfigEntry::name);
-  return found == options.end() ? std::string() : found->value.value_or("");
-}
-
-// `listeners` is like "EXTERNAL://kafka1:9092,OWNER:///run/owner.sock", and `protocols` like "EXTERNAL:SASL_SSL".
-LoginListener login_listener_in(std::string_view listeners, std::string_view protocols) {
-  LoginListener listener;
+LoginListener login_listener_in(const admin::Options& options) {
   for (const std::string_view wanted : {"SASL_SSL", "SASL_PLAINTEXT"}) {
-    for (std::string_view rest = listeners; !rest.empty();) {
-      const std::string_view one = rest.substr(0, rest.find(','));
-      rest.remove_prefix(std::min(one.size() + 1, rest.size()));
-      const size_t mark = one.find("://");
-      if (mark == std::string_view::npos) continue;
-      const std::string_view name = one.substr(0, mark);
-      const std::string mapped = fmt::format(",{}:{},", name, wanted);
-      if (name == wanted || fmt::format(",{},", protocols).find(mapped) != std::string::npos)
-        return {std::string(wanted), std::string(one.substr(mark + 3)), std::string(name)};
+    for (const auto& [name, protocol, address] : admin::listeners_of(options, "advertised.listeners")) {
+      if (name == wanted || protocol == wanted) return {std::string(wanted), std::string(address), std::string(name)};
     }
   }
-  return listener;
+  return {};
 }
 
 // The strongest password mechanism among `enabled`. The broker offers SCRAM if the option names none.
@@ -128,12 +114,12 @@ std::string java_mechanism(std::string_view enabled) {
 }
 
 Task<LoginListener> find_login_listener(ClientContext& context) {
-  const std::vector<client::ConfigEntry> options = co_await command::broker_options(context);
-  LoginListener listener =
-      login_listener_in(option_value(options, "advertised.listeners"), option_value(options, "listener.security.protocol.map"));
+  const std::vector<client::ConfigEntry> entries = co_await command::broker_options(context);
+  const admin::Options options = admin::options_of(entries);
+  LoginListener listener = login_listener_in(options);
   listener.mechanisms =
-      option_value(options, fmt::format("listener.name.{}.sasl.enabled.mechanisms", ascii_lower(listener.name)));
-  if (listener.mechanisms.empty()) listener.mechanisms = option_value(options, "sasl.enabled.mechanisms");
+      admin::option_of(options, fmt::format("listener.name.{}.sasl.enabled.mechanisms", ascii_lower(listener.name)));
+  if (listener.mechanisms.empty()) listener.mechanisms = admin::option_of(options, "sasl.enabled.mechanisms");
   co_return listener;
 }
 
