@@ -30,13 +30,6 @@ Result<Offset> reset_offset(ResetTarget target, const PartitionKey& key, const G
   return std::max(*partition.start, std::min(Offset(to), *partition.end));
 }
 
-Task<Result<void>> store_offsets(client::Cluster* cluster, const Group* group, std::map<PartitionKey, Offset> offsets) {
-  const client::Patience patience = within(*cluster, kGroupChangeTimeout);
-  client::CommittedOffsets wanted;
-  for (const auto& [key, offset] : offsets) wanted[key].offset = offset;
-  co_return co_await write_group_offsets(cluster, group->name, group->type == "share", std::move(wanted), patience);
-}
-
 Task<Result<void>> delete_offsets(client::Cluster* cluster, const Group* group, std::string topic) {
   const client::Patience patience = within(*cluster, kGroupChangeTimeout);
   client::PartitionSet partitions;

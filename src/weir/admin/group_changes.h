@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 
 #include "weir/admin/groups.h"
@@ -19,8 +18,6 @@ struct ResetTarget {
 // kNoOffset. Errors: kInvalidArgument if there is no committed offset to shift. Performs no I/O.
 Result<Offset> reset_offset(ResetTarget target, const PartitionKey& key, const GroupPartition& partition, Offset at_time);
 
-// The group must have no members. Errors: kNonEmptyGroup; those of the coordinator.
-Task<Result<void>> store_offsets(client::Cluster* cluster, const Group* group, std::map<PartitionKey, Offset> offsets);
 // Deletes the offsets in all partitions of a topic. Errors: kNotFound if there is none; those of the coordinator.
 Task<Result<void>> delete_offsets(client::Cluster* cluster, const Group* group, std::string topic);
 

@@ -10,7 +10,6 @@
 
 #include "weir/admin/group_responses.h"
 #include "weir/admin/record_times.h"
-#include "weir/admin/uncommitted.h"
 #include "weir/base/amounts.h"
 #include "weir/base/internal_topics.h"
 #include "weir/base/text.h"
@@ -71,56 +70,40 @@ class CoordinatorReader {
     }
   }
 
-  // Returns false after it has recorded the error in the groups `names`.
-  Task<bool> call(rpc::Call request, const std::vector<std::string>* names, int16_t version_max = INT16_MAX) {
+  // Applies the response to `groups`, or records the error in the groups `names`.
+  template <typename Request>
+  Task<void> ask(Request request, const std::vector<std::string>* names, int16_t version_max = INT16_MAX) {
+    typename Request::Response response;
     Result<void> done;
     if (contact_error)
       done = fail(*contact_error);
     else
-      done = co_await call_broker(cluster_, broker_, request, within(*cluster_), version_max);
-    if (done) co_return true;
+      done = co_await call_broker(cluster_, broker_, {request, response}, within(*cluster_), version_max);
+    if (done) co_return apply_response(response, groups);
     if (client::is_transport_failure(done.error().code())) contact_error = done.error();
     for (const std::string& name : *names) {
       if (const auto group = groups.find(name); group != groups.end()) group->second.error = done.error();
     }
-    co_return false;
   }
 
   Task<void> describe(std::string type, std::vector<std::string> names) {
-    bool is_done = false;
     if (type == "consumer") {
-      const protocol::ConsumerGroupDescribeRequest request{.group_ids = names};
-      protocol::ConsumerGroupDescribeResponse response;
-      is_done = co_await call({request, response}, &names);
-      if (is_done) apply_response(response, groups);
+      co_await ask(protocol::ConsumerGroupDescribeRequest{.group_ids = names}, &names);
     } else if (type == "share") {
-      const protocol::ShareGroupDescribeRequest request{.group_ids = names};
-      protocol::ShareGroupDescribeResponse response;
-      is_done = co_await call({request, response}, &names);
-      if (is_done) apply_response(response, groups);
+      co_await ask(protocol::ShareGroupDescribeRequest{.group_ids = names}, &names);
     } else if (type == "streams") {
-      const protocol::StreamsGroupDescribeRequest request{.group_ids = names};
-      protocol::StreamsGroupDescribeResponse response;
-      is_done = co_await call({request, response}, &names);
-      if (is_done) apply_response(response, groups);
+      co_await ask(protocol::StreamsGroupDescribeRequest{.group_ids = names}, &names);
     } else {
-      const protocol::DescribeGroupsRequest request{.groups = names};
-      protocol::DescribeGroupsResponse response;
-      is_done = co_await call({request, response}, &names);
-      if (is_done) apply_response(response, groups);
+      co_await ask(protocol::DescribeGroupsRequest{.groups = names}, &names);
     }
     if (type == "share") {
       protocol::DescribeShareGroupOffsetsRequest request;
       for (const std::string& name : names) request.groups.push_back({.group_id = name, .topics = std::nullopt});
-      protocol::DescribeShareGroupOffsetsResponse response;
-      is_done = co_await call({request, response}, &names);
-      if (is_done) apply_response(response, groups);
+      co_await ask(std::move(request), &names);
     } else {
       protocol::OffsetFetchRequest request;
       for (const std::string& name : names) request.groups.push_back({.group_id = name, .topics = std::nullopt});
-      protocol::OffsetFetchResponse response;
-      is_done = co_await call({request, response}, &names, kOffsetFetchByNameVersion);
-      if (is_done) apply_response(response, groups);
+      co_await ask(std::move(request), &names, kOffsetFetchByNameVersion);
     }
   }
 
@@ -203,6 +186,11 @@ bool has_measurable_lag(const Group& group) {
 }  // namespace
 
 int64_t lag_between(Offset committed, Offset start, Offset end) { return std::max<int64_t>(0, end - std::max(committed, start)); }
+
+int64_t count_uncommitted(const Group& group) {
+  if (!group.has_offsets) return 0;
+  return std::ranges::count_if(group.partitions, [](const auto& entry) { return is_uncommitted(entry.second); });
+}
 
 std::optional<int64_t> Group::lag() const {
   if (!has_measurable_lag(*this)) return std::nullopt;

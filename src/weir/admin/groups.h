@@ -59,4 +59,12 @@ Task<Result<GroupsSnapshot>> read_groups(client::Cluster* cluster, RecordTimes* 
 // Returns the number of records from `committed` to `end` that have not been deleted.
 int64_t lag_between(Offset committed, Offset start, Offset end);
 
+// The partitions that the lag of a group omits: they are assigned and may have records, but have no committed offset. The cluster
+// does not know a consumer's position in them, so the group's lag is a lower bound, or unknown if it has committed nothing.
+inline bool is_uncommitted(const GroupPartition& partition) {
+  return !partition.committed && (!partition.end || partition.start != partition.end);
+}
+// Returns 0 if the committed offsets could not be read.
+int64_t count_uncommitted(const Group& group);
+
 }  // namespace weir::admin

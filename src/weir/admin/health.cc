@@ -8,7 +8,6 @@
 #include <fmt/format.h>
 
 #include "weir/admin/quorum.h"
-#include "weir/admin/uncommitted.h"
 #include "weir/base/amounts.h"
 #include "weir/base/retention_readers.h"
 #include "weir/base/sink_id.h"

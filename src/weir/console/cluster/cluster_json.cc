@@ -3,7 +3,6 @@
 #include <optional>
 #include <set>
 
-#include "weir/admin/uncommitted.h"
 #include "weir/codec/json_writer.h"
 #include "weir/http/text.h"
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/group_changes.h"
+#include "weir/admin/group_requests.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
@@ -19,7 +20,7 @@ using runtime::Task;
 
 // In the order of admin::ResetTarget::Kind.
 constexpr std::string_view kResetTargetNames[] = {"earliest", "latest", "time", "offset", "shift"};
-constexpr Duration kGroupDeletionTimeout = 10s;
+constexpr Duration kGroupActionTimeout = 10s;
 
 // Accepts a number, or a string of digits.
 Result<int64_t> reset_integer(const JsonValue* value, std::string_view name, int64_t min, int64_t max = INT64_MAX) {
@@ -97,14 +98,14 @@ Task<Result<std::string>> preview_reset(client::Cluster* cluster, const admin::G
   co_return json.end_array().end_object().take_line();
 }
 
-Result<std::map<client::PartitionKey, Offset>> offsets_to_store(const admin::GroupsSnapshot& snapshot, const JsonValue& body) {
+Result<client::CommittedOffsets> offsets_to_store(const admin::GroupsSnapshot& snapshot, const JsonValue& body) {
   const JsonValue* const rows = body.field("offsets");
   if (rows == nullptr || rows->items.empty()) return fail(ErrorCode::kInvalidArgument, "\"offsets\" must be a nonempty array");
-  std::map<client::PartitionKey, Offset> offsets;
+  client::CommittedOffsets offsets;
   for (const JsonValue& row : rows->items) {
     WEIR_TRY(const client::PartitionKey key, reset_partition(snapshot, row.field("topic"), row.field("partition")));
     WEIR_TRY(const int64_t offset, reset_integer(row.field("offset"), "offset", 0));
-    offsets[key] = Offset(offset);
+    offsets[key].offset = Offset(offset);
   }
   return offsets;
 }
@@ -121,12 +122,13 @@ Task<Result<std::string>> run_group_action(client::Cluster* cluster, const admin
     WEIR_CO_CHECK(co_await admin::delete_offsets(cluster, &group, request->path_values[1].value));
   } else if (request->method == "DELETE") {
     client::GroupAdmin groups(*cluster);
-    WEIR_CO_CHECK(co_await groups.remove(group.name, admin::within(*cluster, kGroupDeletionTimeout)));
+    WEIR_CO_CHECK(co_await groups.remove(group.name, admin::within(*cluster, kGroupActionTimeout)));
   } else {
     WEIR_CO_TRY(const JsonValue body, codec::parse_json(request->body));
     if (request->method == "POST") co_return co_await preview_reset(cluster, snapshot, &body);
     WEIR_CO_TRY(auto offsets, offsets_to_store(*snapshot, body));
-    WEIR_CO_CHECK(co_await admin::store_offsets(cluster, &group, std::move(offsets)));
+    const client::Patience patience = admin::within(*cluster, kGroupActionTimeout);
+    WEIR_CO_CHECK(co_await admin::write_group_offsets(cluster, group.name, group.type == "share", std::move(offsets), patience));
   }
   co_return std::string("{}\n");
 }

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "weir/admin/uncommitted.h"
 #include "weir/base/sink_id.h"
 #include "weir/console/history/history_values.h"
 

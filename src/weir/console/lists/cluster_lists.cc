@@ -6,7 +6,6 @@
 
 #include "weir/admin/groups.h"
 #include "weir/admin/replica_storage.h"
-#include "weir/admin/uncommitted.h"
 #include "weir/client/admin.h"
 #include "weir/console/lists/list_rows.h"
 #include "weir/protocol/describe_configs.h"
