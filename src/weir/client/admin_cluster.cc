@@ -6,7 +6,6 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/client/admin.h"
-#include "weir/client/admin_features.h"
 #include "weir/protocol/alter_partition_reassignments.h"
 #include "weir/protocol/api_versions.h"
 #include "weir/protocol/describe_cluster.h"
@@ -35,13 +34,12 @@ std::optional<std::string> message_of(const Response& response) {
 
 template <typename Response>
 std::optional<Error> controller_error(const Response& response) {
-  if (response.error_code != ErrorCode::kNone) return fail(response_error(response.error_code, message_of(response))).error();
+  if (response.error_code != ErrorCode::kNone) return response_error(response.error_code, message_of(response));
   // During a controller failover, DescribeQuorum reports NOT_LEADER_OR_FOLLOWER for its one partition.
   if constexpr (std::is_same_v<Response, protocol::DescribeQuorumResponse>) {
     for (const auto& topic : response.topics) {
       for (const auto& partition : topic.partitions) {
-        if (partition.error_code != ErrorCode::kNone)
-          return fail(response_error(partition.error_code, partition.error_message)).error();
+        if (partition.error_code != ErrorCode::kNone) return response_error(partition.error_code, partition.error_message);
       }
     }
   }
@@ -122,27 +120,20 @@ Task<Result<QuorumState>> ClusterAdmin::quorum(Patience patience) {
 
 Task<Result<void>> ClusterAdmin::reassign(std::vector<Placement> assignments, Patience patience) {
   for (size_t begin = 0; begin < assignments.size(); begin += kMovesPerRequestMax) {
-    const size_t end = std::min(begin + kMovesPerRequestMax, assignments.size());
-    std::vector<Placement> some(assignments.begin() + static_cast<ptrdiff_t>(begin),
-                                assignments.begin() + static_cast<ptrdiff_t>(end));
-    WEIR_CO_CHECK(co_await reassign_batch(std::move(some), patience));
-  }
-  co_return Result<void>();
-}
-
-Task<Result<void>> ClusterAdmin::reassign_batch(std::vector<Placement> assignments, Patience patience) {
-  protocol::AlterPartitionReassignmentsRequest request;
-  request.timeout_ms = kMoveTimeoutMs;
-  for (Placement& one : assignments) {
-    if (request.topics.empty() || request.topics.back().name != one.topic) request.topics.emplace_back().name = one.topic;
-    request.topics.back().partitions.push_back({.partition_index = one.partition, .replicas = std::move(one.replicas)});
-  }
-  WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
-  for (const auto& topic : response.responses) {
-    for (const auto& partition : topic.partitions) {
-      if (partition.error_code == ErrorCode::kNone) continue;
-      const Error why = fail(response_error(partition.error_code, partition.error_message)).error();
-      co_return fail(why.code(), fmt::format("cannot reassign {}-{}: {}", topic.name, partition.partition_index, why.message()));
+    protocol::AlterPartitionReassignmentsRequest request;
+    request.timeout_ms = kMoveTimeoutMs;
+    for (Placement& one : std::span(assignments).subspan(begin, std::min(kMovesPerRequestMax, assignments.size() - begin))) {
+      if (request.topics.empty() || request.topics.back().name != one.topic) request.topics.emplace_back().name = one.topic;
+      request.topics.back().partitions.push_back({.partition_index = one.partition, .replicas = std::move(one.replicas)});
+    }
+    WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
+    for (const auto& topic : response.responses) {
+      for (const auto& partition : topic.partitions) {
+        if (partition.error_code == ErrorCode::kNone) continue;
+        const Error why = response_error(partition.error_code, partition.error_message);
+        co_return fail(why.code(),
+                       fmt::format("cannot reassign {}-{}: {}", topic.name, partition.partition_index, why.message()));
+      }
     }
   }
   co_return Result<void>();
@@ -161,11 +152,6 @@ Task<Result<std::vector<Reassignment>>> ClusterAdmin::reassignments(Patience pat
     }
   }
   co_return running;
-}
-
-Task<Result<size_t>> ClusterAdmin::count_reassignments(Patience patience) {
-  WEIR_CO_TRY(const std::vector<Reassignment> running, co_await reassignments(patience));
-  co_return running.size();
 }
 
 Task<Result<std::vector<std::string>>> ClusterAdmin::elect_preferred_leaders(Patience patience) {
@@ -200,7 +186,7 @@ Task<Result<void>> ClusterAdmin::elect_unclean_leaders(std::vector<Placement> pa
         const ErrorCode code = partition.error_code;
         if (code == ErrorCode::kNone || code == ErrorCode::kElectionNotNeeded || code == ErrorCode::kEligibleLeadersNotAvailable)
           continue;
-        const Error why = fail(response_error(code, partition.error_message)).error();
+        const Error why = response_error(code, partition.error_message);
         co_return fail(code,
                        fmt::format("cannot elect a leader for {}-{}: {}", topic.topic, partition.partition_id, why.message()));
       }

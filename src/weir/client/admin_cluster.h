@@ -1,8 +1,9 @@
-// Admin requests for the brokers, controller quorum and replica assignments of a Weir or Kafka cluster.
+// Admin requests for the brokers, controller quorum, replica assignments and feature levels of a Weir or Kafka cluster.
 //
 // Errors: the broker's error with its message; kUnsupportedVersion if the broker lacks the API; any error from Cluster.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -66,8 +67,6 @@ class ClusterAdmin {
   // Starts the reassignments and returns once the controller has accepted them all. Those accepted before an error continue.
   Task<Result<void>> reassign(std::vector<Placement> assignments, Patience patience);
   Task<Result<std::vector<Reassignment>>> reassignments(Patience patience);
-  // Returns the number of partitions being reassigned.
-  Task<Result<size_t>> count_reassignments(Patience patience);
   // Elects the preferred leader of every partition whose preferred leader is in the ISR. Returns the partitions, as
   // "topic-0", whose election failed.
   Task<Result<std::vector<std::string>>> elect_preferred_leaders(Patience patience);
@@ -78,9 +77,17 @@ class ClusterAdmin {
   Task<Result<void>> unregister(BrokerId id, Patience patience);
 
  private:
-  Task<Result<void>> reassign_batch(std::vector<Placement> assignments, Patience patience);
-
   Cluster& cluster_;
 };
+
+// The finalized feature levels of a cluster.
+using FeatureLevels = std::map<std::string, int16_t>;
+
+// As any broker knows them. Features at level 0 are absent.
+Task<Result<FeatureLevels>> finalized_features(Cluster& cluster, Patience patience);
+// Errors: kInvalidUpdateVersion if a node does not support a level.
+Task<Result<void>> upgrade_features(Cluster& cluster, FeatureLevels levels, bool validate_only, Patience patience);
+// Needs metadata.version 33. Succeeds if the controller is not registered.
+Task<Result<void>> unregister_controller(Cluster& cluster, BrokerId id, Patience patience);
 
 }  // namespace weir::client

@@ -42,8 +42,7 @@ Task<Result<void>> remove_from_roles(Cluster& cluster, std::string principal, Pa
   for (const AclBinding& acl : *memberships)
     filters.push_back(
         {acl.resource_type, acl.resource, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission});
-  const Result<std::vector<AclBinding>> deleted = co_await delete_acls(cluster, std::move(filters), patience);
-  if (!deleted) co_return fail(deleted.error());
+  WEIR_CO_CHECK(co_await delete_acls(cluster, std::move(filters), patience));
   co_return Result<void>();
 }
 

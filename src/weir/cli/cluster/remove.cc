@@ -10,7 +10,6 @@
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/cluster_command.h"
-#include "weir/client/admin_features.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/confirm.h"
 #include "weir/metadata/metadata_version.h"

@@ -164,9 +164,9 @@ Task<Result<void>> wait_for_reassignments(ClientContext& context) {
   client::ClusterAdmin admin(context.cluster);
   command::Progress progress;
   for (;;) {
-    WEIR_CO_TRY(const size_t left, co_await admin.count_reassignments(context.patience()));
-    if (left == 0) co_return Result<void>();
-    progress.show_text(fmt::format("{} left to move", counted(left, "partition")), context.env.executor.now());
+    WEIR_CO_TRY(const std::vector<client::Reassignment> left, co_await admin.reassignments(context.patience()));
+    if (left.empty()) co_return Result<void>();
+    progress.show_text(fmt::format("{} left to move", counted(left.size(), "partition")), context.env.executor.now());
     WEIR_CO_CHECK(
         co_await sleep_until(context.env.executor, context.env.executor.now() + kReassignmentPollInterval, context.stop));
   }

@@ -3,7 +3,7 @@
 
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_brokers.h"
-#include "weir/client/admin_features.h"
+#include "weir/client/admin_cluster.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/confirm.h"
 #include "weir/metadata/releases.h"

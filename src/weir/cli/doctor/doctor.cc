@@ -22,7 +22,6 @@
 #include "weir/cli/doctor/served_certificate.h"
 #include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
-#include "weir/client/admin_features.h"
 #include "weir/command/broker_probe.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
