@@ -38,7 +38,7 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
       continue;
     }
     last = now;
-    const client::ConsumedBatch& batch = (*found)->batch;
+    const client::ConsumedBatch& batch = **found;
     const Result<void> prepared = co_await output.prepare(batch.records);
     if (!prepared) {
       consumer.release_from(Offset(0));

@@ -203,8 +203,7 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
       session.may_have_records = true;
       stalls_.erase(id);
       FetchedRecords one{.from = broker, .key = id, .bytes = partition.records.joined(), .ranges = {}};
-      for (const auto& range : partition.acquired_records)
-        one.ranges.push_back({range.first_offset, range.last_offset, range.delivery_count});
+      for (const auto& range : partition.acquired_records) one.ranges.push_back({range.first_offset, range.last_offset});
       fetched_.push_back(std::move(one));
       ++session.buffered;
     }
@@ -269,7 +268,7 @@ void ShareConsumer::acknowledge_last_poll() {
 }
 
 // Returns the acquired records of the next buffered batch. All acquired offsets are acknowledged later, including gaps.
-Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
+Result<std::optional<ConsumedBatch>> ShareConsumer::next_records() {
   while (!fetched_.empty()) {
     FetchedRecords& buffered = fetched_.front();
     if (buffered.at >= buffered.bytes.size()) {
@@ -280,12 +279,12 @@ Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
     const SharedBytes rest = buffered.bytes.slice(buffered.at, buffered.bytes.size() - buffered.at);
     WEIR_TRY(const record::BatchView batch, record::BatchView::parse(rest.view()));
     buffered.at += batch.size_bytes();
-    SharedRecords found;
-    found.batch.bytes = rest;
+    ConsumedBatch found;
+    found.bytes = rest;
     const auto topic = topics_.find(buffered.key.first);
-    if (topic != topics_.end()) found.batch.topic = topic->second->name;
-    found.batch.partition = buffered.key.second;
-    found.batch.leader_epoch = batch.leader_epoch();
+    if (topic != topics_.end()) found.topic = topic->second->name;
+    found.partition = buffered.key.second;
+    found.leader_epoch = batch.leader_epoch();
     for (const Range& range : buffered.ranges) {
       const Offset first = std::max(range.first, batch.base_offset());
       const Offset last = std::min(range.last, batch.last_offset());
@@ -297,28 +296,25 @@ Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
       acknowledge_last_poll();
       continue;
     }
-    WEIR_TRY(record::Records records, record::Records::open(batch, codecs_, kSharedBatchBytesMax, found.batch.scratch));
+    WEIR_TRY(record::Records records, record::Records::open(batch, codecs_, kSharedBatchBytesMax, found.scratch));
     for (;;) {
       WEIR_TRY(const std::optional<record::Record> one, records.next());
       if (!one) break;
-      const auto range = std::ranges::find_if(buffered.ranges,
-                                              [&](const Range& at) { return at.first <= one->offset && one->offset <= at.last; });
-      if (range == buffered.ranges.end()) continue;
-      found.deliveries.push_back(range->deliveries);
-      found.batch.records.push_back(*one);
+      const auto contains = [&](const Range& range) { return range.first <= one->offset && one->offset <= range.last; };
+      if (std::ranges::any_of(buffered.ranges, contains)) found.records.push_back(*one);
     }
-    apply_ack_type(found.batch.records);
-    if (!found.batch.records.empty()) return found;
+    apply_ack_type(found.records);
+    if (!found.records.empty()) return found;
     acknowledge_last_poll();
   }
   return std::nullopt;
 }
 
-Task<Result<std::optional<SharedRecords>>> ShareConsumer::poll(Patience patience) {
+Task<Result<std::optional<ConsumedBatch>>> ShareConsumer::poll(Patience patience) {
   acknowledge_last_poll();
   for (;;) {
     if (fatal_) co_return fail(*fatal_);
-    Result<std::optional<SharedRecords>> found = next_records();
+    Result<std::optional<ConsumedBatch>> found = next_records();
     if (!found) release_from_ = Offset(0);  // the caller has not seen these records
     if (!found || *found) co_return found;
     start_fetches();

@@ -30,12 +30,6 @@ struct ShareOptions {
   ShareAckType ack_type = ShareAckType::kAccept;  // for the records that poll() returns
 };
 
-// Records of one partition.
-struct SharedRecords {
-  ConsumedBatch batch;
-  std::vector<int16_t> deliveries;  // delivery count of each record, including this delivery
-};
-
 class ShareConsumer {
  public:
   ShareConsumer(Cluster& cluster, ShareOptions options);
@@ -44,7 +38,7 @@ class ShareConsumer {
   // Returns the records of one batch, or nullopt if the deadline passes first. Errors: kCancelled, and errors that end the
   // membership, such as kUnsupportedVersion, kGroupMaxSizeReached, kGroupIdNotFound (not a share group) and
   // kGroupAuthorizationFailed.
-  Task<Result<std::optional<SharedRecords>>> poll(Patience patience);
+  Task<Result<std::optional<ConsumedBatch>>> poll(Patience patience);
   // Releases the records of the last poll from offset `first` on, for redelivery.
   void release_from(Offset first) { release_from_ = first; }
   // Sends the pending acknowledgments and leaves the group. The consumer is closed even if this fails.
@@ -62,7 +56,6 @@ class ShareConsumer {
   struct Range {
     Offset first;
     Offset last;
-    int16_t deliveries = 0;
   };
   struct Ack {
     PartitionId key;
@@ -96,7 +89,7 @@ class ShareConsumer {
   Task<Result<void>> fetch_once(BrokerId broker, BrokerSession& session, bool is_last, Patience patience);
   bool has_leaderless_partition() const;
   std::set<PartitionId> partitions_led_by(BrokerId broker) const;
-  Result<std::optional<SharedRecords>> next_records();
+  Result<std::optional<ConsumedBatch>> next_records();
   void apply_ack_type(std::span<const record::Record> records);
   void acknowledge_last_poll();
   void acknowledge(const Ack& ack);
