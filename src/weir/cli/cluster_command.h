@@ -14,4 +14,17 @@ using command::OnInterrupt;
 using command::run_client;
 using command::with_cluster;
 
+// For a command without options of its own.
+inline void declare_connection(OptionList& options, ClusterArgs& args) { options.cluster(args); }
+
+// For a command that takes only a list of names.
+struct NamesArgs {
+  ClusterArgs cluster;
+  std::vector<std::string> names;
+};
+inline void declare_names(OptionList& options, NamesArgs& args) {
+  options.cluster(args.cluster);
+  options.texts("names", args.names).required();
+}
+
 }  // namespace weir::cli

@@ -101,18 +101,14 @@ hash. Store these hashes elsewhere to detect later whether the whole log was rew
 exit codes: 0 the log is intact, 1 verification failed or the log cannot be read
 )";
 
-struct AuditVerifyArgs {
-  ClusterArgs cluster;
-};
-
-Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
+Task<Result<void>> verify_audit(ClientContext& context, ClusterArgs args) {
   security::AuditChainVerifier check;
   uint64_t faults = 0;
   const auto take = [&](Offset offset, std::string_view value) {
     const Result<void> taken = check.verify(value);
     if (taken) return;
     ++faults;
-    if (args.cluster.json)
+    if (args.json)
       command::print_json_line(
           codec::JsonWriter().begin_object().field("offset", offset).field("fault", taken.error().message()).end_object());
     else
@@ -120,7 +116,7 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
   };
   WEIR_CO_CHECK(co_await read_audit(&context, {.kind = client::Start::Kind::kBeginning}, false, take));
   for (const auto& [node, end] : check.last_links()) {
-    if (args.cluster.json)
+    if (args.json)
       command::print_json_line(codec::JsonWriter()
                                    .begin_object()
                                    .field("node", node)
@@ -131,16 +127,14 @@ Task<Result<void>> verify_audit(ClientContext& context, AuditVerifyArgs args) {
       fmt::print("node {}: record {}, {}\n", node, end.number, end.hash);
   }
   if (faults > 0) co_return fail(ErrorCode::kInvalidRecord, "audit log verification failed");
-  if (!args.cluster.json) fmt::print("{} records verified\n", check.checked());
+  if (!args.json) fmt::print("{} records verified\n", check.checked());
   co_return Result<void>();
 }
-
-void declare_audit_verify(OptionList& options, AuditVerifyArgs& args) { options.cluster(args.cluster); }
 
 }  // namespace
 
 extern constinit const Command kAuditCommand{"audit", kAuditPage, &with_cluster<declare_audit, show_audit, OnInterrupt::kStop>};
 extern constinit const Command kAuditVerifyCommand{"audit verify", kAuditVerifyPage,
-                                                   &with_cluster<declare_audit_verify, verify_audit, OnInterrupt::kStop>};
+                                                   &with_cluster<declare_connection, verify_audit, OnInterrupt::kStop>};
 
 }  // namespace weir::cli

@@ -291,10 +291,8 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
   co_return Result<void>();
 }
 
-void declare_cluster(OptionList& options, ClusterArgs& args) { options.cluster(args); }
-
 }  // namespace
 
-extern constinit const Command kClusterCommand{"cluster", kClusterPage, &with_cluster<declare_cluster, describe_cluster>};
+extern constinit const Command kClusterCommand{"cluster", kClusterPage, &with_cluster<declare_connection, describe_cluster>};
 
 }  // namespace weir::cli

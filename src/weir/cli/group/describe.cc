@@ -35,11 +35,6 @@ example
   weir group describe billing
 )";
 
-struct GroupDescribeArgs {
-  ClusterArgs cluster;
-  std::vector<std::string> names;
-};
-
 constexpr size_t kMemberIdDigits = 8;  // of the random part, shown
 constexpr std::string_view kNothing = "-";
 
@@ -185,7 +180,7 @@ void print_group_json(const GroupDescription& group, const Progresses& progresse
              epochs, json_string(group.coordinator.text()), lag_of(progresses, nullptr), members, partitions, count_unknown_lags(progresses));
 }
 
-Task<Result<void>> describe_groups(ClientContext& context, GroupDescribeArgs args) {
+Task<Result<void>> describe_groups(ClientContext& context, NamesArgs args) {
   bool first = true;
   for (const std::string& name : args.names) {
     WEIR_CO_TRY(const GroupDescription group, co_await find_any_group(context, name));
@@ -198,14 +193,9 @@ Task<Result<void>> describe_groups(ClientContext& context, GroupDescribeArgs arg
   co_return Result<void>();
 }
 
-void declare_group_describe(OptionList& options, GroupDescribeArgs& args) {
-  options.cluster(args.cluster);
-  options.texts("names", args.names).required();
-}
-
 }  // namespace
 
 extern constinit const Command kGroupDescribeCommand{"group describe", kGroupDescribePage,
-                                                     &with_cluster<declare_group_describe, describe_groups>};
+                                                     &with_cluster<declare_names, describe_groups>};
 
 }  // namespace weir::cli

@@ -44,7 +44,7 @@ example
   weir mirror delete old
 )";
 
-struct MirrorChangeArgs : MirrorArgs {
+struct MirrorDeleteArgs : MirrorArgs {
   bool is_forced = false;
 };
 
@@ -53,19 +53,19 @@ void print_mirror_change(const MirrorArgs& args, std::string_view change) {
   fmt::print("{}", codec::JsonWriter().begin_object().field("name", args.name).field(change, true).end_object().take_line());
 }
 
-Task<Result<void>> run_mirror_pause(ClientContext& context, MirrorChangeArgs args) {
+Task<Result<void>> run_mirror_pause(ClientContext& context, MirrorArgs args) {
   WEIR_CO_CHECK(co_await admin::pause_mirror(context.cluster, args.name, context.patience()));
   print_mirror_change(args, "paused");
   co_return Result<void>();
 }
 
-Task<Result<void>> run_mirror_resume(ClientContext& context, MirrorChangeArgs args) {
+Task<Result<void>> run_mirror_resume(ClientContext& context, MirrorArgs args) {
   WEIR_CO_CHECK(co_await admin::resume_mirror(context.cluster, args.name, context.patience()));
   print_mirror_change(args, "resumed");
   co_return Result<void>();
 }
 
-Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorChangeArgs args) {
+Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorDeleteArgs args) {
   Result<void> deleted = co_await admin::delete_mirror(context.cluster, args.name, context.patience());
   if (!deleted && deleted.error().code() == ErrorCode::kPolicyViolation && args.is_forced) {
     const admin::PromoteOptions options{.is_forced = true};
@@ -78,11 +78,7 @@ Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorChangeArgs ar
   co_return deleted;
 }
 
-void declare_mirror_pause(command::OptionList& options, MirrorChangeArgs& args) { declare_mirror(options, args); }
-
-void declare_mirror_resume(command::OptionList& options, MirrorChangeArgs& args) { declare_mirror(options, args); }
-
-void declare_mirror_delete(command::OptionList& options, MirrorChangeArgs& args) {
+void declare_mirror_delete(command::OptionList& options, MirrorDeleteArgs& args) {
   declare_mirror(options, args);
   options.flag("--force", args.is_forced);
 }
@@ -90,9 +86,9 @@ void declare_mirror_delete(command::OptionList& options, MirrorChangeArgs& args)
 }  // namespace
 
 extern constinit const command::Command kMirrorPauseCommand{"mirror pause", kMirrorPausePage,
-                                                            &command::with_cluster<declare_mirror_pause, run_mirror_pause>};
+                                                            &command::with_cluster<declare_mirror, run_mirror_pause>};
 extern constinit const command::Command kMirrorResumeCommand{"mirror resume", kMirrorResumePage,
-                                                             &command::with_cluster<declare_mirror_resume, run_mirror_resume>};
+                                                             &command::with_cluster<declare_mirror, run_mirror_resume>};
 extern constinit const command::Command kMirrorDeleteCommand{"mirror delete", kMirrorDeletePage,
                                                              &command::with_cluster<declare_mirror_delete, run_mirror_delete>};
 

@@ -45,10 +45,8 @@ Task<Result<void>> list_quotas(ClientContext& context, ClusterArgs args) {
   co_return Result<void>();
 }
 
-void declare_quota_list(OptionList& options, ClusterArgs& args) { options.cluster(args); }
-
 }  // namespace
 
-extern constinit const Command kQuotaListCommand{"quota list", kQuotaListPage, &with_cluster<declare_quota_list, list_quotas>};
+extern constinit const Command kQuotaListCommand{"quota list", kQuotaListPage, &with_cluster<declare_connection, list_quotas>};
 
 }  // namespace weir::cli

@@ -61,10 +61,10 @@ void print_recovery(const Recovery& recovery, bool is_json) {
   for (const std::string& line : admin::recovery_lines(recovery)) fmt::print("{}\n", printable(line));
 }
 
-Task<Result<void>> show_recoveries(ClientContext& context, RecoveryArgs args) {
+Task<Result<void>> show_recoveries(ClientContext& context, ClusterArgs args) {
   WEIR_CO_TRY(const Recoveries all, co_await client::read_recoveries(context.cluster, context.patience()));
-  if (all.empty() && !args.cluster.json) fmt::print("this cluster has had no recovery\n");
-  for (const Recovery& recovery : all) print_recovery(recovery, args.cluster.json);
+  if (all.empty() && !args.json) fmt::print("this cluster has had no recovery\n");
+  for (const Recovery& recovery : all) print_recovery(recovery, args.json);
   co_return Result<void>();
 }
 
@@ -100,8 +100,6 @@ Task<Result<void>> finish_recovery(ClientContext& context, RecoveryArgs args) {
   co_return Result<void>();
 }
 
-void declare_recovery_status(OptionList& options, RecoveryArgs& args) { options.cluster(args.cluster); }
-
 void declare_recovery_finish(OptionList& options, RecoveryArgs& args) {
   options.cluster(args.cluster);
   options.flag("--discard-tiered", args.discards_tiered);
@@ -111,7 +109,7 @@ void declare_recovery_finish(OptionList& options, RecoveryArgs& args) {
 
 extern constinit const Command kRecoveryCommand{"recovery", kRecoveryPage, nullptr};
 extern constinit const Command kRecoveryStatusCommand{"recovery status", kRecoveryStatusPage,
-                                                      &with_cluster<declare_recovery_status, show_recoveries>};
+                                                      &with_cluster<declare_connection, show_recoveries>};
 extern constinit const Command kRecoveryFinishCommand{"recovery finish", kRecoveryFinishPage,
                                                       &with_cluster<declare_recovery_finish, finish_recovery>};
 

@@ -22,12 +22,7 @@ example
   weir topic delete clicks
 )";
 
-struct TopicDeleteArgs {
-  ClusterArgs cluster;
-  std::vector<std::string> names;
-};
-
-Task<Result<void>> delete_topics(ClientContext& context, TopicDeleteArgs args) {
+Task<Result<void>> delete_topics(ClientContext& context, NamesArgs args) {
   // Validate all names first, so that a typo deletes nothing.
   std::vector<std::string> names = args.names;
   std::ranges::sort(names);
@@ -52,14 +47,8 @@ Task<Result<void>> delete_topics(ClientContext& context, TopicDeleteArgs args) {
   co_return Result<void>();
 }
 
-void declare_topic_delete(OptionList& options, TopicDeleteArgs& args) {
-  options.cluster(args.cluster);
-  options.texts("names", args.names).required();
-}
-
 }  // namespace
 
-extern constinit const Command kTopicDeleteCommand{"topic delete", kTopicDeletePage,
-                                                   &with_cluster<declare_topic_delete, delete_topics>};
+extern constinit const Command kTopicDeleteCommand{"topic delete", kTopicDeletePage, &with_cluster<declare_names, delete_topics>};
 
 }  // namespace weir::cli

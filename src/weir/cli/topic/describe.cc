@@ -34,11 +34,6 @@ example
   weir topic describe clicks
 )";
 
-struct TopicDescribeArgs {
-  ClusterArgs cluster;
-  std::vector<std::string> names;
-};
-
 std::string ids_text(const std::vector<BrokerId>& ids) {
   std::string text;
   for (const BrokerId id : ids) text += fmt::format("{}{}", text.empty() ? "" : ",", id);
@@ -218,7 +213,7 @@ void print_description_json(const client::Topic& topic, const std::vector<client
              config_text, partitions, topic_mirror_field(mirror));
 }
 
-Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs args) {
+Task<Result<void>> describe_topics(ClientContext& context, NamesArgs args) {
   bool first = true;
   for (const std::string& name : args.names) {
     WEIR_CO_TRY(const TopicPtr topic, co_await find_topic(context, name));
@@ -251,14 +246,9 @@ Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs arg
   co_return Result<void>();
 }
 
-void declare_topic_describe(OptionList& options, TopicDescribeArgs& args) {
-  options.cluster(args.cluster);
-  options.texts("names", args.names).required();
-}
-
 }  // namespace
 
 extern constinit const Command kTopicDescribeCommand{"topic describe", kTopicDescribePage,
-                                                     &with_cluster<declare_topic_describe, describe_topics>};
+                                                     &with_cluster<declare_names, describe_topics>};
 
 }  // namespace weir::cli

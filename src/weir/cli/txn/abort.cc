@@ -38,11 +38,6 @@ examples
 
 constexpr int64_t kMaxTimeoutDefaultMs = 900'000;
 
-struct TxnAbortArgs {
-  ClusterArgs cluster;
-  std::string target;
-};
-
 Task<Result<void>> abort_by_id(ClientContext& context, TransactionDescription one, bool as_json) {
   if (!client::is_open_state(one.state)) {
     co_return fail(ErrorCode::kInvalidTxnState,
@@ -108,7 +103,7 @@ Task<Result<void>> abort_orphan(ClientContext& context, PartitionKey key, OpenTr
   co_return Result<void>();
 }
 
-Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) {
+Task<Result<void>> abort_transaction(ClientContext& context, TxnTargetArgs args) {
   WEIR_CO_TRY(TxnTarget target, co_await find_txn_target(context, args.target));
   if (target.transaction) co_return co_await abort_by_id(context, std::move(*target.transaction), args.cluster.json);
   const PartitionKey key = *target.partition;
@@ -120,13 +115,8 @@ Task<Result<void>> abort_transaction(ClientContext& context, TxnAbortArgs args) 
   co_return co_await abort_orphan(context, key, state.open.front(), args.cluster.json);
 }
 
-void declare_txn_abort(OptionList& options, TxnAbortArgs& args) {
-  options.cluster(args.cluster);
-  options.single_argument("subject", args.target);
-}
-
 }  // namespace
 
-extern constinit const Command kTxnAbortCommand{"txn abort", kTxnAbortPage, &with_cluster<declare_txn_abort, abort_transaction>};
+extern constinit const Command kTxnAbortCommand{"txn abort", kTxnAbortPage, &with_cluster<declare_txn_target, abort_transaction>};
 
 }  // namespace weir::cli

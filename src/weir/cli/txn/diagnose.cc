@@ -29,11 +29,6 @@ examples
   weir txn diagnose billing-1
 )";
 
-struct TxnDiagnoseArgs {
-  ClusterArgs cluster;
-  std::string target;
-};
-
 // Returns text like "times out in 55 s (timeout 1 min 0 s)".
 std::string end_text(const TransactionDescription& one, TimestampMs now) {
   if (one.state != "Ongoing") return fmt::format("completing ({})", one.state);
@@ -118,7 +113,7 @@ Task<Result<void>> explain_id(ClientContext& context, TransactionDescription one
   co_return Result<void>();
 }
 
-Task<Result<void>> explain_wait(ClientContext& context, TxnDiagnoseArgs args) {
+Task<Result<void>> explain_wait(ClientContext& context, TxnTargetArgs args) {
   WEIR_CO_TRY(TxnTarget target, co_await find_txn_target(context, args.target));
   if (target.transaction) co_return co_await explain_id(context, std::move(*target.transaction), args.cluster.json);
   const PartitionKey key = *target.partition;
@@ -133,14 +128,9 @@ Task<Result<void>> explain_wait(ClientContext& context, TxnDiagnoseArgs args) {
   co_return Result<void>();
 }
 
-void declare_txn_diagnose(OptionList& options, TxnDiagnoseArgs& args) {
-  options.cluster(args.cluster);
-  options.single_argument("subject", args.target);
-}
-
 }  // namespace
 
 extern constinit const Command kTxnDiagnoseCommand{"txn diagnose", kTxnDiagnosePage,
-                                                   &with_cluster<declare_txn_diagnose, explain_wait>, "why"};
+                                                   &with_cluster<declare_txn_target, explain_wait>, "why"};
 
 }  // namespace weir::cli

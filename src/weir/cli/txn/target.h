@@ -12,6 +12,15 @@ namespace weir::cli {
 // Describes the transaction `id`. Errors: kTransactionalIdNotFound; the message suggests the closest known ID.
 runtime::Task<Result<client::TransactionDescription>> find_transaction(command::ClientContext& context, std::string id);
 
+struct TxnTargetArgs {
+  command::ClusterArgs cluster;
+  std::string target;
+};
+inline void declare_txn_target(command::OptionList& options, TxnTargetArgs& args) {
+  options.cluster(args.cluster);
+  options.single_argument("subject", args.target);
+}
+
 // Exactly one member is set.
 struct TxnTarget {
   std::optional<client::TransactionDescription> transaction;

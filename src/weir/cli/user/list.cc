@@ -35,10 +35,8 @@ Task<Result<void>> list_users(ClientContext& context, ClusterArgs args) {
   co_return Result<void>();
 }
 
-void declare_user_list(OptionList& options, ClusterArgs& args) { options.cluster(args); }
-
 }  // namespace
 
-extern constinit const Command kUserListCommand{"user list", kUserListPage, &with_cluster<declare_user_list, list_users>};
+extern constinit const Command kUserListCommand{"user list", kUserListPage, &with_cluster<declare_connection, list_users>};
 
 }  // namespace weir::cli
