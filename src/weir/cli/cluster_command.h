@@ -27,4 +27,13 @@ inline void declare_names(OptionList& options, NamesArgs& args) {
   options.texts("names", args.names).required();
 }
 
+// Awaits a request about topic `name`, and passes its error through explain_topic_error().
+template <typename T>
+Task<Result<T>> with_topic_explained(ClientContext& context, std::string name, Task<Result<T>> request) {
+  Result<T> result = co_await std::move(request);
+  if (result) co_return result;
+  Error explained = co_await explain_topic_error(context, std::move(name), result.error());
+  co_return fail(std::move(explained));
+}
+
 }  // namespace weir::cli

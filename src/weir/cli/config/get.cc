@@ -51,19 +51,17 @@ std::string_view source_text(client::ConfigSource source) {
 }
 
 Task<Result<void>> show_options(ClientContext& context, ConfigGetArgs args) {
-  auto entries = co_await context.admin.describe_configs(args.target.resource(), context.patience());
-  if (!entries) {
-    Error explained = co_await explain_config_error(context, args.target, entries.error());
-    co_return fail(std::move(explained));
-  }
+  const client::Resource resource = args.target.resource();
+  WEIR_CO_TRY(const auto entries,
+              co_await with_config_explained(context, args.target, context.admin.describe_configs(resource, context.patience())));
   std::vector<std::string> names;
-  for (const client::ConfigEntry& one : *entries) names.push_back(one.name);
+  for (const client::ConfigEntry& one : entries) names.push_back(one.name);
   for (const std::string& word : args.names) {
     if (std::ranges::find(names, word) != names.end()) continue;
     co_return fail(ErrorCode::kNotFound, fmt::format("{} {} has no option \"{}\"{}", args.target.type, args.target.name, word, nearest_hint(word, names)));
   }
   Table table({"OPTION", "VALUE", "FROM"});
-  for (const client::ConfigEntry& one : *entries) {
+  for (const client::ConfigEntry& one : entries) {
     const bool wanted = args.names.empty() ? args.all || one.source != client::ConfigSource::kDefault : std::ranges::find(args.names, one.name) != args.names.end();
     if (!wanted) continue;
     if (args.cluster.json) {

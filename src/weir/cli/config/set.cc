@@ -42,11 +42,8 @@ Task<Result<void>> set_options(ClientContext& context, ConfigSetArgs args) {
   for (const std::string& key : args.resets) changes.push_back({key, std::nullopt});
   if (changes.empty()) co_return fail(ErrorCode::kInvalidArgument, "nothing to change; specify KEY=VALUE or --reset KEY");
   const size_t count = changes.size();
-  const auto altered = co_await context.admin.alter_configs(args.target.resource(), std::move(changes), context.patience());
-  if (!altered) {
-    Error explained = co_await explain_config_error(context, args.target, altered.error());
-    co_return fail(std::move(explained));
-  }
+  WEIR_CO_CHECK(co_await with_config_explained(
+      context, args.target, context.admin.alter_configs(args.target.resource(), std::move(changes), context.patience())));
   if (args.cluster.json)
     command::print_json_line(codec::JsonWriter().begin_object().field("changed", count).end_object());
   else

@@ -14,9 +14,4 @@ void declare_target(OptionList& options, ConfigTarget& into) {
   options.text("name", into.name).required();
 }
 
-Task<Error> explain_config_error(ClientContext& context, ConfigTarget target, Error error) {
-  if (target.type != "topic") co_return error;
-  co_return co_await explain_topic_error(context, target.name, std::move(error));
-}
-
 }  // namespace weir::cli

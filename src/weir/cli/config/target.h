@@ -16,6 +16,9 @@ struct ConfigTarget {
 void declare_target(OptionList& options, ConfigTarget& into);
 
 // Adds context to a configuration error. For an unknown topic, it suggests the closest name.
-Task<Error> explain_config_error(ClientContext& context, ConfigTarget target, Error error);
+template <typename T>
+Task<Result<T>> with_config_explained(ClientContext& context, const ConfigTarget& target, Task<Result<T>> request) {
+  return target.type == "topic" ? with_topic_explained(context, target.name, std::move(request)) : std::move(request);
+}
 
 }  // namespace weir::cli

@@ -45,19 +45,13 @@ Task<Result<void>> alter_topic(ClientContext& context, TopicAlterArgs args) {
   }
   WEIR_CO_CHECK(co_await find_topic(context, args.name));
   if (args.partitions) {
-    const auto grown = co_await context.admin.create_partitions(args.name, *args.partitions, context.patience());
-    if (!grown) {
-      Error explained = co_await explain_topic_error(context, args.name, grown.error());
-      co_return fail(std::move(explained));
-    }
+    WEIR_CO_CHECK(co_await with_topic_explained(
+        context, args.name, context.admin.create_partitions(args.name, *args.partitions, context.patience())));
   }
   if (!changes.empty()) {
-    const auto altered =
-        co_await context.admin.alter_configs({client::ResourceType::kTopic, args.name}, std::move(changes), context.patience());
-    if (!altered) {
-      Error explained = co_await explain_topic_error(context, args.name, altered.error());
-      co_return fail(std::move(explained));
-    }
+    WEIR_CO_CHECK(co_await with_topic_explained(
+        context, args.name,
+        context.admin.alter_configs({client::ResourceType::kTopic, args.name}, std::move(changes), context.patience())));
   }
   if (args.cluster.json)
     command::print_json_line(codec::JsonWriter().begin_object().field("altered", args.name).end_object());

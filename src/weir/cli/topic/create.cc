@@ -36,12 +36,8 @@ struct TopicCreateArgs {
   bool dry_run = false;
 };
 
-Task<Result<client::CreatedTopic>> create_one(ClientContext& context, client::NewTopic topic, bool dry_run) {
-  const std::string name = topic.name;
-  auto made = co_await context.admin.create_topic(std::move(topic), dry_run, context.patience());
-  if (made) co_return made;
-  Error explained = co_await explain_topic_error(context, name, made.error());
-  co_return fail(std::move(explained));
+Task<Result<client::CreatedTopic>> create_one(ClientContext& context, const client::NewTopic& topic, bool dry_run) {
+  return with_topic_explained(context, topic.name, context.admin.create_topic(topic, dry_run, context.patience()));
 }
 
 Task<Result<void>> create_topics(ClientContext& context, TopicCreateArgs args) {

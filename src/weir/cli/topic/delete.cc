@@ -34,11 +34,7 @@ Task<Result<void>> delete_topics(ClientContext& context, NamesArgs args) {
     co_return fail(explained.code(), explained.message() + "\nnothing was deleted");
   }
   for (const std::string& name : names) {
-    const auto deleted = co_await context.admin.delete_topic(name, context.patience());
-    if (!deleted) {
-      Error explained = co_await explain_topic_error(context, name, deleted.error());
-      co_return fail(std::move(explained));
-    }
+    WEIR_CO_CHECK(co_await with_topic_explained(context, name, context.admin.delete_topic(name, context.patience())));
     if (args.cluster.json)
       command::print_json_line(codec::JsonWriter().begin_object().field("deleted", name).end_object());
     else
