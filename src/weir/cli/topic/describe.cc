@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "weir/admin/mirror_health.h"
 #include "weir/admin/replica_storage.h"
@@ -11,7 +12,6 @@
 #include "weir/cli/mirror/mirror.h"
 #include "weir/client/topic_mirror.h"
 #include "weir/codec/json_writer.h"
-#include "weir/command/json_text.h"
 
 namespace weir::cli {
 
@@ -34,10 +34,11 @@ example
   weir topic describe clicks
 )";
 
-std::string ids_text(const std::vector<BrokerId>& ids) {
-  std::string text;
-  for (const BrokerId id : ids) text += fmt::format("{}{}", text.empty() ? "" : ",", id);
-  return text.empty() ? "-" : text;
+std::string ids_text(const std::vector<BrokerId>& ids) { return ids.empty() ? "-" : fmt::to_string(fmt::join(ids, ",")); }
+
+std::optional<Offset> partition_offset_in(const std::vector<client::PartitionOffset>& offsets, PartitionIndex index) {
+  const auto found = std::ranges::find(offsets, index, &client::PartitionOffset::partition);
+  return found == offsets.end() ? std::nullopt : std::optional(found->offset);
 }
 
 struct TieredSize {
@@ -70,11 +71,10 @@ void print_tiered_sizes(const TieredSizes& sizes) {
   }
 }
 
-std::string tiered_size_fields(const TieredSize& size) {
-  const auto number = [](std::optional<int64_t> bytes) { return bytes ? fmt::to_string(*bytes) : "null"; };
+void write_tiered_size(codec::JsonWriter& json, const TieredSize& size) {
   const std::string& error = size.tier.first_error();
-  return fmt::format(R"(,"local_bytes":{},"tiered_bytes":{},"tier_error":{})", number(size.local_bytes), number(size.tier.bytes),
-                     error.empty() ? "null" : json_string(error));
+  json.field("local_bytes", size.local_bytes).field("tiered_bytes", size.tier.bytes);
+  json.field("tier_error", error.empty() ? std::nullopt : std::optional(error));
 }
 
 // By partition; nullopt if its leader has not reported them. Empty if retention waits for no readers.
@@ -122,13 +122,14 @@ void print_topic_holds(const TopicHolds& holds) {
   fmt::print("{}", losses);
 }
 
-std::string topic_holds_field(const TopicHolds& holds, PartitionIndex index) {
-  if (holds.empty()) return "";
-  if (!holds.at(index)) return R"(,"holds":null)";
-  codec::JsonWriter json;
-  json.begin_array();
-  for (const admin::RetentionHold& hold : *holds.at(index)) hold.write(json);
-  return R"(,"holds":)" + json.end_array().take();
+void write_holds(codec::JsonWriter& json, const std::optional<std::vector<admin::RetentionHold>>& holds) {
+  if (!holds) {
+    json.key("holds").null();
+    return;
+  }
+  json.key("holds").begin_array();
+  for (const admin::RetentionHold& hold : *holds) hold.write(json);
+  json.end_array();
 }
 
 struct TopicMirror {
@@ -161,13 +162,6 @@ void print_topic_mirror(const TopicMirror& mirror) {
   for (const std::string& error : mirror.errors) fmt::print("{}\n", printable(error));
 }
 
-std::string topic_mirror_field(const TopicMirror& mirror) {
-  if (mirror.name.empty()) return "";
-  codec::JsonWriter json;
-  json.begin_object().field("name", mirror.name).field("state", mirror.state).field("lag", mirror.lag);
-  return ",\"mirror\":" + json.key("errors").array(mirror.errors).end_object().take();
-}
-
 void print_description(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
                        const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs) {
   fmt::print("topic {}\nid {}\n", topic.name, topic.id);
@@ -176,8 +170,8 @@ void print_description(const client::Topic& topic, const std::vector<client::Par
   }
   Table table({">PARTITION", ">LEADER", ">EPOCH", ">START", ">END", "REPLICAS", "ISR"});
   const auto offset_of = [](const std::vector<client::PartitionOffset>& offsets, PartitionIndex index) {
-    const auto found = std::ranges::find(offsets, index, &client::PartitionOffset::partition);
-    return found == offsets.end() ? std::string("?") : fmt::to_string(found->offset);
+    const std::optional<Offset> offset = partition_offset_in(offsets, index);
+    return offset ? fmt::to_string(*offset) : "?";
   };
   for (const client::Partition& one : topic.partitions) {
     const std::string leader = one.leader == kNoBroker ? "none" : fmt::to_string(one.leader);
@@ -190,27 +184,26 @@ void print_description(const client::Topic& topic, const std::vector<client::Par
 void print_description_json(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
                             const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs,
                             const TieredSizes& sizes, const TopicHolds& holds, const TopicMirror& mirror) {
-  std::string config_text;
+  codec::JsonWriter json;
+  json.begin_object().field("topic", topic.name).field("id", topic.id.text()).key("configs").begin_object();
   for (const client::ConfigEntry& one : configs) {
-    if (one.source != client::ConfigSource::kTopic) continue;
-    config_text +=
-        fmt::format("{}{}:{}", config_text.empty() ? "" : ",", json_string(one.name), json_string(one.value.value_or("")));
+    if (one.source == client::ConfigSource::kTopic) json.field(one.name, one.value.value_or(""));
   }
-  std::string partitions;
-  const auto offset_of = [](const std::vector<client::PartitionOffset>& offsets, PartitionIndex index) {
-    const auto found = std::ranges::find(offsets, index, &client::PartitionOffset::partition);
-    return found == offsets.end() ? std::string("null") : fmt::to_string(found->offset);
-  };
-  const auto list = [](const std::vector<BrokerId>& ids) { return ids.empty() ? std::string() : ids_text(ids); };
+  json.end_object().key("partitions").begin_array();
   for (const client::Partition& one : topic.partitions) {
-    partitions += fmt::format(
-        "{}{{\"partition\":{},\"leader\":{},\"leader_epoch\":{},\"start\":{},\"end\":{},\"replicas\":[{}],\"isr\":[{}]{}}}",
-        partitions.empty() ? "" : ",", one.index, one.leader, one.leader_epoch, offset_of(starts, one.index),
-        offset_of(ends, one.index), list(one.replicas), list(one.isr),
-        (sizes.empty() ? "" : tiered_size_fields(sizes.at(one.index))) + topic_holds_field(holds, one.index));
+    json.begin_object().field("partition", one.index).field("leader", one.leader).field("leader_epoch", one.leader_epoch);
+    json.field("start", partition_offset_in(starts, one.index)).field("end", partition_offset_in(ends, one.index));
+    json.key("replicas").array(one.replicas).key("isr").array(one.isr);
+    if (!sizes.empty()) write_tiered_size(json, sizes.at(one.index));
+    if (!holds.empty()) write_holds(json, holds.at(one.index));
+    json.end_object();
   }
-  fmt::print("{{\"topic\":{},\"id\":\"{}\",\"configs\":{{{}}},\"partitions\":[{}]{}}}\n", json_string(topic.name), topic.id,
-             config_text, partitions, topic_mirror_field(mirror));
+  json.end_array();
+  if (!mirror.name.empty()) {
+    json.key("mirror").begin_object().field("name", mirror.name).field("state", mirror.state).field("lag", mirror.lag);
+    json.key("errors").array(mirror.errors).end_object();
+  }
+  command::print_json_line(json.end_object());
 }
 
 Task<Result<void>> describe_topics(ClientContext& context, NamesArgs args) {
