@@ -8,8 +8,7 @@
 #include "weir/base/loopback.h"
 #include "weir/base/retention_readers.h"
 #include "weir/cli/cluster/sql_jobs.h"
-#include "weir/cli/doctor/dead_letters.h"
-#include "weir/cli/doctor/log_directories.h"
+#include "weir/cli/doctor/metrics.h"
 #include "weir/cli/doctor/served_certificate.h"
 #include "weir/codec/json_members.h"
 
@@ -119,15 +118,11 @@ void check_views(const std::string& subject, const codec::JsonValue& list, Findi
 
 std::vector<TopicReader> view_readers(const codec::JsonValue& list, const std::vector<client::TopicPtr>& topics) {
   std::vector<TopicReader> readers;
-  const codec::JsonValue* const objects = list.field("objects");
-  if (objects == nullptr) return readers;
   std::map<std::string, std::string> names;
   for (const client::TopicPtr& topic : topics) names[fmt::to_string(topic->id)] = topic->name;
-  for (const codec::JsonValue& object : objects->items) {
-    const codec::JsonValue* const offsets = object.field("offsets");
-    if (offsets == nullptr) continue;
+  for (const codec::JsonValue& object : member_or_null(list, "objects").items) {
     std::map<std::string, std::map<PartitionIndex, Offset>> by_topic;
-    for (const codec::JsonValue& row : offsets->items) {
+    for (const codec::JsonValue& row : member_or_null(object, "offsets").items) {
       const auto name = names.find(text_field_of(row, "topic_id"));
       if (name == names.end()) continue;
       by_topic[name->second][PartitionIndex(static_cast<int32_t>(integer_field_of(row, "partition")))] =
