@@ -1,8 +1,9 @@
 // weir audit.
 #include <fmt/format.h>
 
-#include "weir/cli/audit/records.h"
+#include "weir/base/internal_topics.h"
 #include "weir/cli/cluster_command.h"
+#include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/terminal_output.h"
 #include "weir/security/audit_chain.h"
@@ -29,12 +30,49 @@ example
   weir audit --since -7d --user alice
 )";
 
+constexpr PartitionIndex kOnly{0};
+constexpr Duration kPollTimeout = 500ms;  // an empty poll still updates the position
+
 struct AuditArgs {
   ClusterArgs cluster;
   std::string since = "-1d";
   std::string user;
   bool follow = false;
 };
+
+// Calls `on_record` with each record's value, from `start` to the end offset at the time of the call, or until Ctrl-C if `follow`
+// is set. Errors: kUnknownTopicOrPartition if the audit topic does not exist yet; any error from client::Cluster.
+Task<Result<void>> read_audit(ClientContext* context, client::Start start, bool follow,
+                              std::function<void(Offset, std::string_view)> on_record) {
+  const std::string topic(kAuditTopic);
+  const auto found = co_await context->cluster.topic(topic, context->patience());
+  if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition) {
+    co_return fail(ErrorCode::kUnknownTopicOrPartition,
+                   "the audit log does not exist or you lack permission to read it; it requires authentication to be enabled "
+                   "(see docs/security.md)");
+  }
+  if (!found) co_return fail(found.error());
+  WEIR_CO_TRY(const auto ends, co_await context->admin.list_offsets(topic, {kOnly}, client::kLatest, context->patience()));
+  const Offset end = ends.empty() ? Offset(0) : ends.front().offset;
+  client::Consumer consumer(context->cluster, {.reset = client::Start::Kind::kBeginning});
+  consumer.assign(topic, kOnly, start);
+  Result<void> outcome;
+  while (!context->stop.stop_requested()) {
+    const std::optional<Offset> at = consumer.position(topic, kOnly);
+    if (!follow && (end == Offset(0) || (at && *at >= end))) break;
+    auto batch = co_await consumer.poll({Deadline::at(context->env.executor.now() + kPollTimeout), context->stop});
+    if (!batch) {
+      if (!context->stop.stop_requested()) outcome = fail(batch.error());
+      break;
+    }
+    if (!*batch) continue;
+    for (const record::Record& record : (*batch)->records) {
+      if (record.value && (follow || record.offset < end)) on_record(record.offset, as_text(*record.value));
+    }
+  }
+  co_await consumer.close();
+  co_return outcome;
+}
 
 client::Start start_of(const When& when) {
   switch (when.kind) {
