@@ -8,6 +8,7 @@
 #include <cstdio>
 
 #include "weir/codec/json_writer.h"
+#include "weir/runtime/stop_forwarder.h"
 
 namespace weir::cli {
 namespace {
@@ -59,12 +60,6 @@ runtime::Task<void> stop_on_hangup(runtime::FdWatch* epoll, runtime::StopSource*
   stop->request_stop();
 }
 
-runtime::Task<void> forward_stop_request(runtime::Environment* environment, runtime::Event* finished, runtime::StopToken from,
-                                         runtime::StopSource* to) {
-  (void)co_await finished->wait(environment->executor, Deadline::never(), from);
-  to->request_stop();
-}
-
 }  // namespace
 
 void reserve_standard_streams() {
@@ -80,13 +75,12 @@ runtime::Task<Result<void>> run_temporary_node(runtime::RealProcess* process, no
   if (!hangup.is_open() || !subscribe_to_hangup(hangup.fd()))
     co_return fail(ErrorCode::kUnavailable, "cannot watch standard input; check the limit on open files");
   runtime::StopSource node_stop;
-  runtime::Event finished;
+  const runtime::StopForwarder forwarder(stop, node_stop);
   runtime::TaskGroup tasks(environment.executor);
   tasks.spawn(&print_when_ready, &environment, node, configuration, node_stop.token());
   tasks.spawn(&stop_on_hangup, &hangup, &node_stop, environment.log);
-  tasks.spawn(&forward_stop_request, &environment, &finished, stop, &node_stop);
   const Result<void> outcome = co_await node->run(node_stop.token());
-  finished.set();
+  node_stop.request_stop();
   hangup.close();
   (void)co_await tasks.join();
   co_return outcome;

@@ -1,6 +1,5 @@
 // weir sql run.
 #include <signal.h>
-#include <unistd.h>
 
 #include <fmt/format.h>
 
@@ -9,6 +8,7 @@
 #include "weir/cli/load_config.h"
 #include "weir/cli/serving.h"
 #include "weir/client/bootstrap.h"
+#include "weir/command/data_dir.h"
 #include "weir/command/own_process.h"
 #include "weir/command/whole_file.h"
 #include "weir/node/sql/standalone_sql.h"
@@ -60,12 +60,6 @@ struct RunArgs {
   std::string log_level = "info";
 };
 
-std::string absolute(const std::string& path) {
-  if (path.starts_with('/')) return path;
-  char buffer[4096];
-  return fmt::format("{}/{}", getcwd(buffer, sizeof buffer) == nullptr ? "" : buffer, path);
-}
-
 runtime::Task<Result<void>> run_views(runtime::Environment* environment, const node::StandaloneSqlOptions* options,
                                       runtime::StopToken stop) {
   node::StandaloneSql process(*environment, *options);
@@ -104,7 +98,7 @@ int run_file(RunArgs args) {
     return kUsage;
   }
   const std::string unit = args.file.substr(args.file.rfind('/') + 1);
-  const std::string state_dir = absolute(args.state_dir.value_or(unit + ".state"));
+  const std::string state_dir = command::absolute_path(args.state_dir.value_or(unit + ".state"));
   if (args.http) args.config.overrides.push_back("weir.http.listener=" + *args.http);
   if (args.proxy) args.config.overrides.push_back("weir.outbound.proxy.url=" + *args.proxy);
   if (args.proxy_exclusions) args.config.overrides.push_back("weir.outbound.proxy.exclude=" + *args.proxy_exclusions);

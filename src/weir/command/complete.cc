@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/command/client_command.h"
 #include "weir/command/cluster_names.h"
 #include "weir/command/command_tree.h"
@@ -47,14 +48,9 @@ std::vector<std::string> choices_of(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   const size_t open = type.find('{');
   const size_t close = type.find('}', open);
-  std::vector<std::string> choices;
-  if (open == std::string::npos || close == std::string::npos) return choices;
-  for (size_t at = open + 1; at < close;) {
-    const size_t comma = std::min(type.find(',', at), close);
-    choices.push_back(type.substr(at, comma - at));
-    at = comma + 1;
-  }
-  return choices;
+  if (open == std::string::npos || close == std::string::npos) return {};
+  const std::vector<std::string_view> choices = nonempty_parts(std::string_view(type).substr(open + 1, close - open - 1), ",");
+  return {choices.begin(), choices.end()};
 }
 
 bool takes_value(const CLI::Option& option) { return option.get_items_expected_max() > 0; }

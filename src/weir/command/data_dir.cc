@@ -14,11 +14,6 @@ std::string from_environment(const char* name) {
   return value == nullptr ? std::string() : std::string(value);
 }
 
-std::string absolute(const std::string& path) {
-  char here[4096];
-  return path.starts_with('/') || getcwd(here, sizeof here) == nullptr ? path : std::string(here) + "/" + path;
-}
-
 // Checks by connecting, because a killed node leaves its socket file behind.
 bool accepts_connections(const std::string& socket_file) {
   const Result<runtime::SocketAddress> address = runtime::local_socket_address(socket_file);
@@ -31,7 +26,7 @@ bool accepts_connections(const std::string& socket_file) {
 
 template <typename Fits>
 std::optional<std::string> first_state_dir(const std::string& data_dir, Fits fits) {
-  const std::string data = absolute(data_dir.empty() ? default_data_dir() : data_dir);
+  const std::string data = absolute_path(data_dir.empty() ? default_data_dir() : data_dir);
   // `data_dir` may be the value of --data-dir, of log.dirs or of weir.state.dir.
   for (std::string dir : {data + "/state/access", data + "-state/access", data + "/access"}) {
     if (fits(dir)) return dir;
@@ -40,6 +35,11 @@ std::optional<std::string> first_state_dir(const std::string& data_dir, Fits fit
 }
 
 }  // namespace
+
+std::string absolute_path(const std::string& path) {
+  char here[4096];
+  return path.starts_with('/') || getcwd(here, sizeof here) == nullptr ? path : std::string(here) + "/" + path;
+}
 
 std::string default_data_dir() {
   if (geteuid() == 0) return "/var/lib/weir";

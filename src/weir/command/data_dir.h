@@ -6,6 +6,8 @@
 
 namespace weir::command {
 
+// Does not resolve symbolic links.
+std::string absolute_path(const std::string& path);
 std::string default_data_dir();
 
 // Returns the state directory of the node that uses `data_dir` (empty: the default), if the node's owner socket accepts

@@ -9,8 +9,6 @@
 
 namespace weir::command {
 
-std::string base64(ByteView bytes) { return base64_encode(bytes); }
-
 Result<Bytes> from_base64(std::string_view text) {
   std::optional<Bytes> bytes = base64_decode(text);
   if (!bytes) return fail(ErrorCode::kInvalidArgument, "invalid base64");
@@ -21,7 +19,7 @@ std::string json_bytes_field(std::string_view name, std::optional<ByteView> byte
   if (!bytes) return fmt::format("\"{}\":null", name);
   const std::string_view text = as_text(*bytes);
   if (is_utf8(text)) return fmt::format("\"{}\":{}", name, json_string(text));
-  return fmt::format("\"{}_base64\":\"{}\"", name, base64(*bytes));
+  return fmt::format("\"{}_base64\":\"{}\"", name, base64_encode(*bytes));
 }
 
 }  // namespace weir::command

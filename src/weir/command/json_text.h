@@ -13,7 +13,6 @@ namespace weir::command {
 
 using codec::json_string;  // text that is no UTF-8 must go through json_bytes_field
 
-std::string base64(ByteView bytes);
 // Errors: kInvalidArgument.
 Result<Bytes> from_base64(std::string_view text);
 // "name":"text", or "name_base64":"..." when the bytes are no UTF-8, or "name":null.

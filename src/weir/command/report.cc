@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/base/terminal_text.h"
 
 namespace weir::command {
@@ -23,15 +24,10 @@ bool is_coloured() {
 void print_sentence(std::string_view colour, std::string_view before, std::string_view untrusted) {
   // Errors and warnings quote records, names and the responses of servers.
   const std::string escaped = escape_controls(untrusted);
-  const std::string_view sentence = escaped;
-  const size_t end = sentence.find('\n');
-  const std::string_view first = sentence.substr(0, end);
+  std::string_view rest = escaped;
+  const std::string_view first = take_part(rest, '\n');
   std::string text = is_coloured() ? fmt::format("{}{}{}\x1b[0m\n", colour, before, first) : fmt::format("{}{}\n", before, first);
-  for (std::string_view rest = end == std::string_view::npos ? "" : sentence.substr(end + 1); !rest.empty();) {
-    const size_t next = rest.find('\n');
-    text += fmt::format("{}{}\n", kIndent, rest.substr(0, next));
-    rest = next == std::string_view::npos ? std::string_view() : rest.substr(next + 1);
-  }
+  while (!rest.empty()) text += fmt::format("{}{}\n", kIndent, take_part(rest, '\n'));
   std::fputs(text.c_str(), stderr);
 }
 

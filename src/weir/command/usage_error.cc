@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/command/command_tree.h"
 #include "weir/command/words.h"
@@ -77,12 +78,8 @@ std::optional<std::string> invalid_choice(const CLI::App& at, const std::string&
   if (colon == std::string::npos || mark == std::string::npos || !what.ends_with('}')) return std::nullopt;
   const CLI::Option* const option = option_of(at, what.substr(0, colon));
   const std::string typed = what.substr(colon + 2, mark - colon - 2);
-  std::vector<std::string> choices;
-  for (std::string_view rest = std::string_view(what).substr(mark + 9); !rest.empty();) {
-    const size_t end = rest.find_first_of(",}");
-    choices.emplace_back(rest.substr(0, end));
-    rest.remove_prefix(end + 1);
-  }
+  const std::vector<std::string_view> parts = nonempty_parts(std::string_view(what).substr(mark + 9), ",}");
+  const std::vector<std::string> choices(parts.begin(), parts.end());
   return fmt::format("invalid value \"{1}\" for {0}: expected one of {2}{3}",
                      option == nullptr ? what.substr(0, colon) : display_name(*option), typed, fmt::join(choices, ", "),
                      nearest_hint(typed, choices));

@@ -1,11 +1,11 @@
 #include "weir/cli/cert/trust_stores.h"
 
-#include <dirent.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 #include <system_error>
 
@@ -38,9 +38,6 @@ std::unexpected<Error> cannot_change(const std::string& path) {
 
 struct CloseFile {
   void operator()(FILE* file) const { std::fclose(file); }
-};
-struct CloseDir {
-  void operator()(DIR* dir) const { ::closedir(dir); }
 };
 
 // Writes a file that all users can read.
@@ -85,12 +82,11 @@ std::vector<std::string> browser_stores(const std::string& home) {
     if (path_exists(dir + "/cert9.db")) found.push_back(dir);
   }
   for (const std::string_view one : kFirefoxHomes) {
-    const std::string profiles = fmt::format("{}/{}", home, one);
-    const std::unique_ptr<DIR, CloseDir> listing(::opendir(profiles.c_str()));
-    if (listing == nullptr) continue;
-    for (const dirent* entry = ::readdir(listing.get()); entry != nullptr; entry = ::readdir(listing.get())) {
-      const std::string dir = fmt::format("{}/{}", profiles, entry->d_name);
-      if (entry->d_name[0] != '.' && path_exists(dir + "/cert9.db")) found.push_back(dir);
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(fmt::format("{}/{}", home, one), error), end; !error && entry != end;
+         entry.increment(error)) {
+      const std::string dir = entry->path().string();
+      if (!entry->path().filename().string().starts_with('.') && path_exists(dir + "/cert9.db")) found.push_back(dir);
     }
   }
   return found;

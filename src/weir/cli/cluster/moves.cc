@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/partitions.h"
 #include "weir/balance/throttle.h"
 #include "weir/base/amounts.h"
 #include "weir/cli/any_command.h"
@@ -115,10 +116,7 @@ Task<Result<void>> check_topics_readable(ClientContext& context, balance::Thrott
 
 // Whether `topics`, sorted by name, have all replicas of `target`, or lack its partition.
 bool has_target_replicas(const std::vector<client::TopicPtr>& topics, const client::Placement& target) {
-  const auto name_of_topic = [](const client::TopicPtr& topic) { return std::string_view(topic->name); };
-  const auto topic = std::ranges::lower_bound(topics, std::string_view(target.topic), {}, name_of_topic);
-  if (topic == topics.end() || (*topic)->name != target.topic) return true;
-  const client::Partition* const partition = (*topic)->partition(target.partition);
+  const client::Partition* const partition = admin::find_partition(topics, {target.topic, target.partition});
   return partition == nullptr ||
          std::ranges::all_of(target.replicas, [&](BrokerId id) { return std::ranges::count(partition->replicas, id) > 0; });
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "weir/admin/findings.h"
 #include "weir/admin/nodes.h"
@@ -155,9 +156,7 @@ std::string sync_problems(const ClusterState& state) {
   }
   for (const BrokerId id : nodes_awaiting_vote(state.quorum))
     missing.push_back(fmt::format("node {} has a new disk and is not a voter yet", id));
-  std::string text;
-  for (const std::string& one : missing) text += (text.empty() ? "" : ", ") + one;
-  return text;
+  return fmt::to_string(fmt::join(missing, ", "));
 }
 
 Task<Result<void>> wait_for_reassignments(ClientContext& context) {

@@ -1,15 +1,12 @@
 #include "weir/cli/mirror/mirror.h"
 
-#include <unistd.h>
-
-#include <climits>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "weir/admin/findings.h"
 #include "weir/admin/mirror_skips.h"
 #include "weir/base/amounts.h"
+#include "weir/command/data_dir.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::cli {
@@ -42,10 +39,9 @@ Result<SourceConfig> read_mirror_options(const std::string& flag, decltype(&admi
   const Result<std::string> text = command::read_text_file(path, kSourceConfigBytesMax);
   if (!text) return invalid(text.error());
   // Symbolic links are not resolved, because their targets change when a mounted secret is rotated.
-  char here[PATH_MAX];
-  const bool is_relative = !path.starts_with('/') && getcwd(here, sizeof here) != nullptr;
+  const std::string absolute = command::absolute_path(path);
   std::vector<std::string> ignored;
-  Result<SourceConfig> config = parse(is_relative ? std::string(here) + "/" + path : path, *text, ignored);
+  Result<SourceConfig> config = parse(absolute, *text, ignored);
   if (!config) return invalid(config.error());
   for (const char* const name : {"bootstrap.servers", "schema.registry.url", "basic.auth.credentials.source"})
     std::erase(ignored, name);
