@@ -4,6 +4,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/codec/json_writer.h"
+#include "weir/console/json.h"
 #include "weir/engine/complete_results.h"
 #include "weir/engine/request.h"
 #include "weir/http/text.h"
@@ -76,18 +77,17 @@ std::string changes_json(const std::vector<engine::StatementResult>& results, bo
   const engine::StatementResult& last = results.back();
   if (!last.unit.empty()) json.field("unit", last.unit);
   if (last.changes.empty()) return json.end_object().take();
-  const auto unless_empty = [](std::string_view text) { return text.empty() ? std::nullopt : std::optional(text); };
   json.key("changes").begin_array();
   for (const engine::ObjectChange& change : last.changes) {
     json.begin_object()
         .field("name", change.name)
         .field("kind", name_of(change.kind))
         .field("action", engine::name_of(change.action));
-    json.field("loses_records", change.loses_records).field("loss", unless_empty(change.loss));
+    json.field("loses_records", change.loses_records).field("loss", null_if_empty(change.loss));
     json.field("from_now_on", change.is_from_now_on)
         .field("saved", change.is_saved)
-        .field("old_name", unless_empty(change.old_name));
-    json.field("effect", unless_empty(engine::name_of(change.effect))).field("target", unless_empty(change.target));
+        .field("old_name", null_if_empty(change.old_name));
+    json.field("effect", null_if_empty(engine::name_of(change.effect))).field("target", null_if_empty(change.target));
     json.field("rows_max", change.rows_max < 0 ? std::nullopt : std::optional(change.rows_max));
     if (!change.start.empty()) {
       json.field("start", change.start);

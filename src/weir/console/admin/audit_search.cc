@@ -95,7 +95,8 @@ ManagementResult get_audit_entries(const ManagementCall* call) {
   for (int step = 0; step < kAuditScanStepsMax && remaining > 0 && unread.begin < unread.end; ++step) {
     OffsetRanges ranges;
     ranges[partition] = unread;
-    WEIR_CO_TRY(const ScannedRecords scanned, co_await scan_backward(source, topic, std::move(ranges), kAuditScanStep, SIZE_MAX));
+    WEIR_CO_TRY(const ScannedRecords scanned,
+                co_await scan_records(source, topic, std::move(ranges), {.limit = kAuditScanStep, .bytes_max = SIZE_MAX}));
     unread.end = scanned.next.at(partition);
     for (const RecordPreview& record : scanned.records) {
       if (!add_audit_entry(json, record, filter) || --remaining > 0) continue;

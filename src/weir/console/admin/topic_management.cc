@@ -51,10 +51,6 @@ struct PartitionDetails {
 };
 using TopicPartitionDetails = std::map<PartitionIndex, PartitionDetails>;
 
-client::Patience partition_details_patience(client::Cluster& cluster) {
-  return {Deadline::at(cluster.environment().executor.now() + kPartitionDetailsTimeout), {}};
-}
-
 runtime::Task<Result<void>> read_partition_offsets(client::Cluster* cluster, client::TopicPtr topic,
                                                    TopicPartitionDetails* details) {
   std::vector<PartitionIndex> online;
@@ -63,7 +59,7 @@ runtime::Task<Result<void>> read_partition_offsets(client::Cluster* cluster, cli
   }
   if (online.empty()) co_return Result<void>();
   client::Admin admin(*cluster);
-  const client::Patience patience = partition_details_patience(*cluster);
+  const client::Patience patience = admin::within(*cluster, kPartitionDetailsTimeout);
   for (const int64_t mark : {client::kEarliest, client::kLatest}) {
     WEIR_CO_TRY(const auto offsets, co_await admin.list_offsets(topic->name, online, mark, patience));
     for (const client::PartitionOffset& one : offsets) {
@@ -77,7 +73,7 @@ runtime::Task<Result<void>> read_partition_offsets(client::Cluster* cluster, cli
 // The size of each leader's replica. It remains unknown without DESCRIBE on the cluster.
 runtime::Task<void> read_partition_sizes(client::Cluster* cluster, client::TopicPtr topic, TopicPartitionDetails* details) {
   const admin::TopicStorage storage =
-      co_await admin::read_topic_storage(cluster, std::move(topic), partition_details_patience(*cluster));
+      co_await admin::read_topic_storage(cluster, std::move(topic), admin::within(*cluster, kPartitionDetailsTimeout));
   for (const auto& [index, replica] : storage.leaders) {
     (*details)[index].bytes = replica.local_bytes;
     (*details)[index].tier = replica.tier;

@@ -81,10 +81,6 @@ StoredSize stored_size_of(const client::Topic& topic, const PartitionSizes& size
 
 }  // namespace
 
-client::Patience ClusterLists::patience() const {
-  return {Deadline::at(cluster_.environment().executor.now() + kClusterTimeout), {}};
-}
-
 Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) {
   const MonoTime now = cluster_.environment().executor.now();
   protocol::DescribeConfigsRequest request;
@@ -98,7 +94,7 @@ Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) 
                                  .configuration_keys = std::vector<std::string>{"retention.ms", "cleanup.policy"}});
   }
   if (request.resources.empty()) co_return;
-  const auto response = co_await cluster_.call_any(std::move(request), patience());
+  const auto response = co_await cluster_.call_any(std::move(request), admin::within(cluster_, kClusterTimeout));
   if (!response) co_return;  // keep the cached values
   for (const auto& topic : response->results) {
     TopicState& state = topic_states_[topic.resource_name];

@@ -36,7 +36,6 @@ class ClusterLists {
     MonoTime config_read_at;
   };
 
-  client::Patience patience() const;
   Task<void> refresh_retention(const std::vector<client::TopicPtr>* topics);
   double rate_of(TopicState& state, int64_t written) const;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/admin/partitions.h"
 #include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/http/json_response.h"
@@ -32,14 +33,10 @@ void EncodingRoutes::add_routes(http::Router& router) {
              {.content_types = kEncodingBodyTypes, .body_bytes_max = kEncodingBodyBytesMax});
 }
 
-client::Patience EncodingRoutes::patience() const {
-  return {Deadline::at(source_.cluster.environment().executor.now() + kEncodingSchemaTimeout), {}};
-}
-
 runtime::Task<http::Response> EncodingRoutes::describe(http::Request request) {
   const Result<int32_t> id = parse_encoding_schema_id(request.path_value("id"));
   if (!id) co_return http::json_error(id.error());
-  const auto found = co_await source_.schemas.by_id(*id, patience());
+  const auto found = co_await source_.schemas.by_id(*id, admin::within(source_.cluster, kEncodingSchemaTimeout));
   if (!found) co_return http::json_error(found.error());
   codec::JsonWriter json;
   json.begin_object().field("id", *id).field("type", name_of_type((*found)->type())).key("messages").begin_array();
@@ -66,7 +63,7 @@ runtime::Task<http::Response> EncodingRoutes::encode(http::Request request) {
                                "the body must be an object with schema_id, the string json, and optionally the string message");
   const Result<int32_t> id = parse_encoding_schema_id(body->field("schema_id")->text);
   if (!id) co_return http::json_error(id.error());
-  const auto found = co_await source_.schemas.by_id(*id, patience());
+  const auto found = co_await source_.schemas.by_id(*id, admin::within(source_.cluster, kEncodingSchemaTimeout));
   if (!found) co_return http::json_error(found.error());
   const std::string message = body->field("message") != nullptr ? body->field("message")->text : "";
   codec::JsonWriter json;

@@ -16,7 +16,6 @@ class EncodingRoutes {
  private:
   runtime::Task<http::Response> describe(http::Request request);
   runtime::Task<http::Response> encode(http::Request request);
-  client::Patience patience() const;
 
   RecordSource source_;
 };

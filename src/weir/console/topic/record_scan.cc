@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <ranges>
 #include <tuple>
 
 #include "weir/console/topic/record_filter.h"
@@ -51,13 +52,8 @@ DataPreview preview_of(std::optional<ByteView> bytes, const VisitedRecord& visit
 std::optional<std::string> preview_field(RecordFields& record, const std::string& name, size_t bytes_max) {
   std::optional<FieldValue> value = record.find({&name, 1});
   if (!value && name.contains('.')) {
-    std::vector<std::string> path(1);
-    for (const char c : name) {
-      if (c == '.')
-        path.emplace_back();
-      else
-        path.back() += c;
-    }
+    std::vector<std::string> path;
+    for (const auto part : std::views::split(name, '.')) path.emplace_back(part.begin(), part.end());
     value = record.find(path);
   }
   if (!value || value->kind == FieldValue::Kind::kNull) return std::nullopt;

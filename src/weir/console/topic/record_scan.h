@@ -76,9 +76,4 @@ Task<Result<ScannedRecords>> scan_records(RecordSource source, std::string topic
 // The sorted timestamps of the records that have one. Fails if `spans` cannot be read quickly.
 Task<Result<std::vector<TimestampMs>>> scan_timestamps(RecordSource source, std::string topic, OffsetRanges spans);
 
-inline Task<Result<ScannedRecords>> scan_backward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
-                                                  size_t bytes_max = kPreviewBytes) {
-  return scan_records(source, std::move(topic), std::move(spans), {.limit = limit, .bytes_max = bytes_max});
-}
-
 }  // namespace weir::console

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/partitions.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
 #include "weir/client/admin.h"
@@ -37,7 +39,7 @@ std::string format_offsets(const PartitionOffsets& offsets) {
 Result<PartitionOffsets> parse_offsets(std::string_view name, std::string_view text) {
   PartitionOffsets offsets;
   while (!text.empty()) {
-    const std::string_view place = text.substr(0, text.find(','));
+    const std::string_view place = take_part(text, ',');
     const size_t colon = std::min(place.find(':'), place.size());
     const Result<int64_t> partition = parse_number(name, place.substr(0, colon));
     const Result<int64_t> offset = parse_number(name, place.substr(std::min(colon + 1, place.size())));
@@ -45,7 +47,6 @@ Result<PartitionOffsets> parse_offsets(std::string_view name, std::string_view t
       return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be PARTITION:OFFSET,..., not \"{}\"", name, place));
     }
     offsets[PartitionIndex(static_cast<int32_t>(*partition))] = Offset(*offset);
-    text.remove_prefix(std::min(place.size() + 1, text.size()));
   }
   return offsets;
 }
@@ -181,9 +182,7 @@ void TopicRoutes::add_routes(http::Router& router) {
   encoding_.add_routes(router);
 }
 
-client::Patience TopicRoutes::patience() const {
-  return {Deadline::at(cluster_.environment().executor.now() + kTopicTimeout), {}};
-}
+client::Patience TopicRoutes::patience() const { return admin::within(cluster_, kTopicTimeout); }
 
 Task<Result<OffsetRanges>> TopicRoutes::spans(std::string topic) {
   client::Admin admin(cluster_);
