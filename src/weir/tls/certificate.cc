@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "weir/base/text_file.h"
 #include "weir/base/utf8.h"
@@ -81,14 +81,7 @@ std::string hex_der(ASN1_STRING* value) {
   Bytes der(static_cast<size_t>(std::max(i2d_ASN1_TYPE(&any, nullptr), 0)));
   auto* at = reinterpret_cast<unsigned char*>(der.data());
   i2d_ASN1_TYPE(&any, &at);
-  std::string text = "#";
-  for (const std::byte byte : der) text += fmt::format("{:02x}", static_cast<unsigned>(byte));
-  return text;
-}
-
-CertificatePtr parse_der(ByteView certificate) {
-  const auto* at = reinterpret_cast<const unsigned char*>(certificate.data());
-  return CertificatePtr(d2i_X509(nullptr, &at, static_cast<long>(certificate.size())));
+  return fmt::format("#{:02x}", fmt::join(der, ""));
 }
 
 std::string attribute_text(const X509_NAME_ENTRY* entry) {
@@ -125,10 +118,10 @@ std::string name_text(const X509_NAME* name) {
 }
 
 bool is_node_certificate(ByteView certificate) {
-  const CertificatePtr parsed = parse_der(certificate);
+  const Result<CertificatePtr> parsed = from_der(certificate);
   ERR_clear_error();
-  if (parsed == nullptr) return false;
-  const X509_NAME* const subject = X509_get_subject_name(parsed.get());
+  if (!parsed) return false;
+  const X509_NAME* const subject = X509_get_subject_name(parsed->get());
   const int at = X509_NAME_get_index_by_NID(subject, NID_organizationalUnitName, -1);
   if (at < 0) return false;
   const ASN1_STRING* const unit = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
@@ -137,14 +130,12 @@ bool is_node_certificate(ByteView certificate) {
 }
 
 Result<std::string> subject_of(ByteView certificate) {
-  const CertificatePtr parsed = parse_der(certificate);
-  if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
+  WEIR_TRY(const CertificatePtr parsed, from_der(certificate));
   return name_text(X509_get_subject_name(parsed.get()));
 }
 
 Result<TimestampMs> certificate_expiry(ByteView certificate) {
-  const CertificatePtr parsed = parse_der(certificate);
-  if (parsed == nullptr) return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
+  WEIR_TRY(const CertificatePtr parsed, from_der(certificate));
   return to_timestamp(X509_get0_notAfter(parsed.get()));
 }
 

@@ -32,20 +32,12 @@ Result<Issued> read_ca(const std::string& file, const Bytes& content, TimestampM
   return Issued{std::move(identity.key), std::move(identity.chain.front())};
 }
 
-std::string pem_of(const Issued& ca) { return key_pem(ca.key.get()) + certificate_pem(ca.certificate.get()); }
-
 bool is_for(X509* certificate, const std::string& name) {
   return X509_check_ip_asc(certificate, name.c_str(), 0) == 1 ||
          X509_check_host(certificate, name.data(), name.size(), 0, nullptr) == 1;
 }
 
 }  // namespace
-
-runtime::Task<Result<void>> CertificateAuthority::install_copy(runtime::Environment env, std::string directory,
-                                                               std::string copy) {
-  WEIR_CO_CHECK(co_await env.disk.create_directories(directory));
-  co_return co_await runtime::write_private_file(env.disk, fmt::format("{}/{}", directory, kFile), to_bytes(copy));
-}
 
 CertificateAuthority::CertificateAuthority(const runtime::Environment& env, std::string directory, Issued ca)
     : env_(env), directory_(std::move(directory)), ca_(std::make_unique<Issued>(std::move(ca))) {
@@ -65,7 +57,9 @@ runtime::Task<Result<std::unique_ptr<CertificateAuthority>>> CertificateAuthorit
   }
   if (content.error().code() != ErrorCode::kNotFound) co_return fail(content.error());
   Issued ca = make_ca(host, now);
-  WEIR_CO_CHECK(co_await install_copy(env, directory, pem_of(ca)));
+  const std::string pem = key_pem(ca.key.get()) + certificate_pem(ca.certificate.get());
+  WEIR_CO_CHECK(co_await env.disk.create_directories(directory));
+  WEIR_CO_CHECK(co_await runtime::write_private_file(env.disk, file, to_bytes(pem)));
   co_return std::unique_ptr<CertificateAuthority>(new CertificateAuthority(env, std::move(directory), std::move(ca)));
 }
 
@@ -120,15 +114,7 @@ std::string CertificateAuthority::certificate() const { return certificate_pem(c
 
 std::string CertificateAuthority::fingerprint() const { return tls::fingerprint(ca_->certificate.get()); }
 
-Bytes CertificateAuthority::digest() const {
-  Bytes hash(EVP_MAX_MD_SIZE);
-  unsigned size = 0;
-  X509_digest(ca_->certificate.get(), EVP_sha256(), reinterpret_cast<unsigned char*>(hash.data()), &size);
-  hash.resize(size);
-  return hash;
-}
-
-std::string CertificateAuthority::copy() const { return pem_of(*ca_); }
+Bytes CertificateAuthority::digest() const { return certificate_hash(ca_->certificate.get()); }
 
 Bytes CertificateAuthority::secret_for(std::string_view purpose) const {
   unsigned char* der = nullptr;

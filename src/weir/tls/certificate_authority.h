@@ -38,9 +38,6 @@ class CertificateAuthority {
                                                                            std::string host);
   ~CertificateAuthority();
 
-  // Stores another node's CA (from copy()) in `directory`, for open(). Errors: disk errors.
-  static runtime::Task<Result<void>> install_copy(runtime::Environment env, std::string directory, std::string copy);
-
   // Issues server.pem if it is missing, expires soon, was not issued by this CA, or lacks one of `names` (host names and IP
   // addresses). Returns true if it did.
   runtime::Task<Result<bool>> renew(std::vector<std::string> names);
@@ -66,7 +63,6 @@ class CertificateAuthority {
   std::string certificate() const;  // PEM, for truststores
   std::string fingerprint() const;  // SHA-256, formatted for display
   Bytes digest() const;             // the fingerprint as bytes
-  std::string copy() const;         // key and certificate as PEM, for another node of the cluster
   // Derives a secret from the CA key. Each purpose gets a different one.
   Bytes secret_for(std::string_view purpose) const;
 

@@ -110,7 +110,9 @@ TEST(TlsNodes, authenticate_each_other) {
   const auto body = [](runtime::Environment env) -> Task<void> {
     const auto first = co_await CertificateAuthority::open(env, "/n1", "n1");
     (void)co_await (*first)->renew(kHostNames);
-    (void)co_await CertificateAuthority::install_copy(env, "/n2", (*first)->copy());
+    const Result<Bytes> authority = co_await runtime::read_file(env.disk, "/n1/authority.pem", kStoreBytesMax);
+    (void)co_await env.disk.create_directories("/n2");
+    (void)co_await runtime::write_file_atomically(env.disk, "/n2/authority.pem", authority.value_or(Bytes()));
     const auto second = co_await CertificateAuthority::open(env, "/n2", "n2");
     (void)co_await (*second)->renew({"n2"});
     EXPECT_EQ((*second)->fingerprint(), (*first)->fingerprint());

@@ -10,14 +10,6 @@ namespace {
 
 using AllNamesPtr = std::unique_ptr<GENERAL_NAMES, Deleter<GENERAL_NAMES_free>>;
 
-Result<CertificatePtr> parsed_certificate(ByteView der) {
-  const auto* at = reinterpret_cast<const unsigned char*>(der.data());
-  CertificatePtr certificate(d2i_X509(nullptr, &at, static_cast<long>(der.size())));
-  if (certificate == nullptr)
-    return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
-  return certificate;
-}
-
 std::string address_text(const ASN1_OCTET_STRING* address) {
   const unsigned char* const bytes = ASN1_STRING_get0_data(address);
   if (ASN1_STRING_length(address) == 4) return fmt::format("{}.{}.{}.{}", bytes[0], bytes[1], bytes[2], bytes[3]);
@@ -45,7 +37,7 @@ std::vector<std::string> names_in(X509* certificate) {
 }
 
 Result<CertificateInfo> certificate_info(ByteView certificate) {
-  WEIR_TRY(const CertificatePtr parsed, parsed_certificate(certificate));
+  WEIR_TRY(const CertificatePtr parsed, from_der(certificate));
   X509* const one = parsed.get();
   CertificateInfo facts{.subject = name_text(X509_get_subject_name(one)),
                         .issuer = name_text(X509_get_issuer_name(one)),
@@ -61,7 +53,7 @@ Result<CertificateInfo> certificate_info(ByteView certificate) {
 }
 
 Result<std::string> pem_of(ByteView certificate) {
-  WEIR_TRY(const CertificatePtr parsed, parsed_certificate(certificate));
+  WEIR_TRY(const CertificatePtr parsed, from_der(certificate));
   return certificate_pem(parsed.get());
 }
 

@@ -66,9 +66,7 @@ class ChainCollector {
 ChainStackPtr stack_of(const Chain& chain) {
   ChainStackPtr stack(sk_X509_new_null());
   for (const Bytes& one : chain) {
-    const auto* at = reinterpret_cast<const unsigned char*>(one.data());
-    X509* const certificate = d2i_X509(nullptr, &at, static_cast<long>(one.size()));
-    if (certificate != nullptr) sk_X509_push(stack.get(), certificate);
+    if (Result<CertificatePtr> certificate = from_der(one)) sk_X509_push(stack.get(), certificate->release());
   }
   return stack;
 }

@@ -24,9 +24,7 @@ std::string sanitize_for_log(std::string text) {
 std::string one_line(X509_NAME* name) {
   const BioPtr out(BIO_new(BIO_s_mem()));
   X509_NAME_print_ex(out.get(), name, 0, XN_FLAG_ONELINE & ~ASN1_STRFLGS_ESC_MSB);
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(out.get(), &text);
-  return sanitize_for_log({text, static_cast<size_t>(size)});
+  return sanitize_for_log(text_in(out.get()));
 }
 
 // The certificate's alternative names, or its subject if it has none.
@@ -99,11 +97,7 @@ bool is_http(ByteView first) { return std::isupper(static_cast<unsigned char>(fi
 // True if `ca` is untrusted but matches the pinned fingerprint.
 bool is_pinned(int error, X509* ca, const std::string& pinned) {
   if (pinned.empty() || error != X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN) return false;
-  if (pinned == kAnyCa) return true;
-  unsigned char hash[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  X509_digest(ca, EVP_sha256(), hash, &size);
-  return std::string_view(reinterpret_cast<const char*>(hash), size).starts_with(pinned);
+  return pinned == kAnyCa || as_text(certificate_hash(ca)).starts_with(pinned);
 }
 
 }  // namespace

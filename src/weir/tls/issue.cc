@@ -1,6 +1,6 @@
 #include "weir/tls/issue.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 
@@ -68,12 +68,6 @@ void add_to_subject(X509* certificate, const char* attribute, const std::string&
   WEIR_ASSERT(added == 1, take_openssl_error());
 }
 
-std::string text_in(BIO* bio) {
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(bio, &text);
-  return {text, static_cast<size_t>(size)};
-}
-
 }  // namespace
 
 Issued issue(const Request& request, const Issued* issuer) {
@@ -108,13 +102,6 @@ std::string key_pem(EVP_PKEY* key) {
   return text_in(out.get());
 }
 
-std::string fingerprint(X509* certificate) {
-  unsigned char hash[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  X509_digest(certificate, EVP_sha256(), hash, &size);
-  std::string text;
-  for (unsigned i = 0; i < size; ++i) text += fmt::format("{}{:02X}", i == 0 ? "" : ":", hash[i]);
-  return text;
-}
+std::string fingerprint(X509* certificate) { return fmt::format("{:02X}", fmt::join(certificate_hash(certificate), ":")); }
 
 }  // namespace weir::tls

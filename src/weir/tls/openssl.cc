@@ -40,17 +40,34 @@ Bytes to_der(X509* certificate) {
   return der;
 }
 
+Result<CertificatePtr> from_der(ByteView der) {
+  const auto* at = reinterpret_cast<const unsigned char*>(der.data());
+  CertificatePtr certificate(d2i_X509(nullptr, &at, static_cast<long>(der.size())));
+  if (certificate != nullptr) return certificate;
+  return fail(ErrorCode::kInvalidArgument, fmt::format("invalid certificate: {}", take_openssl_error()));
+}
+
+Bytes certificate_hash(const X509* certificate, const EVP_MD* digest) {
+  Bytes hash(EVP_MAX_MD_SIZE);
+  unsigned size = 0;
+  if (X509_digest(certificate, digest, reinterpret_cast<unsigned char*>(hash.data()), &size) != 1) return {};
+  hash.resize(size);
+  return hash;
+}
+
+std::string text_in(BIO* bio) {
+  char* text = nullptr;
+  const long size = BIO_get_mem_data(bio, &text);
+  return {text, static_cast<size_t>(size)};
+}
+
 Bytes end_point_hash(X509* certificate) {
   int hash = NID_undef;
   X509_get_signature_info(certificate, &hash, nullptr, nullptr, nullptr);
   // RFC 5929: the hash of the signature, but nothing weaker than SHA-256.
   const EVP_MD* digest = EVP_get_digestbynid(hash);
   if (digest == nullptr || hash == NID_md5 || hash == NID_sha1) digest = EVP_sha256();
-  unsigned char out[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (X509_digest(certificate, digest, out, &size) != 1) return {};
-  const auto* const bytes = reinterpret_cast<const std::byte*>(out);
-  return {bytes, bytes + size};
+  return certificate_hash(certificate, digest);
 }
 
 }  // namespace weir::tls

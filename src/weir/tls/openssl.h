@@ -14,6 +14,7 @@
 #include <openssl/x509v3.h>
 
 #include "weir/base/bytes.h"
+#include "weir/base/error.h"
 #include "weir/base/ids.h"
 
 namespace weir::tls {
@@ -37,6 +38,12 @@ std::string take_openssl_error();
 TimestampMs to_timestamp(const ASN1_TIME* time);
 std::string date_text(TimestampMs when);  // 2031-02-28
 Bytes to_der(X509* certificate);
+// Errors: kInvalidArgument if the certificate is invalid.
+Result<CertificatePtr> from_der(ByteView der);
+// The hash of the certificate's DER form. Empty if it cannot be computed.
+Bytes certificate_hash(const X509* certificate, const EVP_MD* digest = EVP_sha256());
+// The content of a memory BIO.
+std::string text_in(BIO* bio);
 // Formatted as in Java (certificate.h).
 std::string name_text(const X509_NAME* name);
 // The subject alternative names: host names and IP addresses.

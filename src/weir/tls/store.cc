@@ -124,12 +124,11 @@ Result<StoreContent> read_store(ByteView content, const std::string& password, c
   if (const Pkcs12Ptr store(d2i_PKCS12(nullptr, &at, static_cast<long>(content.size()))); store != nullptr) {
     return read_pkcs12(store.get(), password, name);
   }
-  at = reinterpret_cast<const unsigned char*>(content.data());
   StoreContent found;
-  CertificatePtr certificate(d2i_X509(nullptr, &at, static_cast<long>(content.size())));
+  Result<CertificatePtr> certificate = from_der(content);
   ERR_clear_error();
-  if (certificate == nullptr) return bad_store(fmt::format("{} is neither PEM nor PKCS12, or it is corrupt", name.store));
-  found.certificates.push_back(std::move(certificate));
+  if (!certificate) return bad_store(fmt::format("{} is neither PEM nor PKCS12, or it is corrupt", name.store));
+  found.certificates.push_back(std::move(*certificate));
   return found;
 }
 
