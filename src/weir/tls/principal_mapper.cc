@@ -1,20 +1,39 @@
 #include "weir/tls/principal_mapper.h"
 
 #include <algorithm>
+#include <clocale>
+#include <cwctype>
 
 #include <fmt/core.h>
 #include <re2/re2.h>
 
 #include "weir/base/abbreviated_message.h"
 #include "weir/base/regex_size.h"
+#include "weir/base/text_file.h"
 #include "weir/base/utf8.h"
-#include "weir/tls/letter_case.h"
 
 namespace weir::tls {
 namespace {
 
 constexpr int kGroupsMax = 20;
 constexpr std::string_view kBlank = " \t\r\n";
+
+enum class LetterCase : uint8_t { kUnchanged, kLower, kUpper };
+
+// Maps one character to one character: "ß" is unchanged, whereas Java produces "SS".
+std::string convert_case(std::string_view text, LetterCase target) {
+  // Uses the C library's tables, independent of the system locale.
+  static const locale_t letters = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  if (target == LetterCase::kUnchanged || letters == nullptr) return std::string(text);
+  std::string out;
+  while (!text.empty()) {
+    const Character one = first_character(text);
+    text.remove_prefix(one.bytes);
+    const wint_t changed = target == LetterCase::kLower ? ::towlower_l(one.code, letters) : ::towupper_l(one.code, letters);
+    append_utf8(out, changed);
+  }
+  return out;
+}
 
 struct Piece {
   std::string text;
