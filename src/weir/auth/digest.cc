@@ -1,5 +1,6 @@
 #include "weir/auth/digest.h"
 
+#include <fmt/format.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -35,13 +36,9 @@ Bytes digest(Hash hash, ByteView bytes) {
 }
 
 std::string md5_hex(std::string_view bytes) {
-  unsigned char hash[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  if (EVP_Digest(bytes.data(), bytes.size(), hash, &size, EVP_md5(), nullptr) != 1) return "";
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (unsigned int i = 0; i < size; ++i) text += {kDigits[hash[i] >> 4], kDigits[hash[i] & 15]};
-  return text;
+  Md5 md5;
+  if (!md5.add(as_bytes(bytes))) return "";
+  return fmt::format("{:02x}", fmt::join(md5.finish(), ""));
 }
 
 Md5::Md5() : context_(EVP_MD_CTX_new()), is_available_(context_ != nullptr && EVP_DigestInit(context_, EVP_md5()) == 1) {}

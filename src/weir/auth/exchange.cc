@@ -2,8 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "weir/auth/bearer_exchange.h"
+#include "weir/auth/bearer.h"
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 
 namespace weir::auth {
 namespace {
@@ -128,6 +129,84 @@ class PlainExchange final : public Exchange {
   ScramKeys keys_;
   std::optional<Secret> configured_;  // the user's password in the configuration, if any
   bool is_password_valid_ = false;
+};
+
+// Removes the text up to and including `end`, and returns it without `end`. Returns nullopt if `end` does not occur.
+std::optional<std::string_view> take_until(std::string_view& text, char end) {
+  const size_t at = text.find(end);
+  if (at == std::string_view::npos) return std::nullopt;
+  const std::string_view taken = text.substr(0, at);
+  text.remove_prefix(at + 1);
+  return taken;
+}
+
+// The server side of OAUTHBEARER (RFC 7628). The client sends one message with a token. An invalid token causes an error
+// challenge, which the client acknowledges.
+//
+//   n,a=USER,^Aauth=Bearer TOKEN^A^A  ->
+//                                     <-  empty on success, otherwise {"status":"invalid_token"}
+//   ^A                                ->
+//                                     <-  authentication failure
+class BearerExchange final : public Exchange {
+ public:
+  explicit BearerExchange(const BearerTokenValidator& tokens) : tokens_(tokens) {}
+
+  Result<ExchangeStep> step(ByteView from_client) override {
+    const std::string_view message = as_text(from_client);
+    if (!error_.empty())
+      return authentication_failed(message == kAcknowledged ? error_ : "Invalid OAUTHBEARER message after an error");
+    WEIR_CHECK(read(message));
+    const Result<Bearer> checked = tokens_.check(token_.reveal());
+    if (!checked && checked.error().code() == ErrorCode::kNotFound) return ExchangeStep{.wait = ExchangeStep::Wait::kKeys};
+    return respond(checked);
+  }
+
+  Result<ExchangeStep> resume() override { return respond(tokens_.check(token_.reveal())); }
+
+ private:
+  static constexpr char kSeparator = '\x01';
+  static constexpr std::string_view kAcknowledged = "\x01";
+  static constexpr std::string_view kInvalidToken = R"({"status":"invalid_token"})";
+
+  Result<void> read(std::string_view message) {
+    const std::unexpected<Error> malformed = authentication_failed("Invalid OAUTHBEARER client first message");
+    const auto flag = take_until(message, ',');
+    const auto identity = take_until(message, ',');
+    if (flag != "n" || !identity || (!identity->empty() && !identity->starts_with("a="))) return malformed;
+    if (!identity->empty()) authorization_id_ = identity->substr(2);
+    if (!message.starts_with(kSeparator) || !message.ends_with(kSeparator)) return malformed;
+    message.remove_prefix(1);
+    while (const auto pair = take_until(message, kSeparator)) {
+      if (pair->empty()) break;
+      if (!pair->starts_with("auth=")) continue;
+      constexpr std::string_view kScheme = "bearer ";
+      std::string_view value = pair->substr(5);
+      if (!equals_ignore_case(value.substr(0, kScheme.size()), kScheme))
+        return authentication_failed("Invalid scheme in OAUTHBEARER client first message");
+      value.remove_prefix(kScheme.size());
+      while (value.starts_with(' ')) value.remove_prefix(1);
+      token_ = Secret(std::string(value));
+    }
+    if (token_.empty()) return authentication_failed("Invalid OAUTHBEARER client first message: 'auth' not specified");
+    return {};
+  }
+
+  Result<ExchangeStep> respond(const Result<Bearer>& checked) {
+    if (!checked) {
+      error_ = kInvalidToken;
+      return ExchangeStep{.reply = to_bytes(error_)};
+    }
+    if (!authorization_id_.empty() && authorization_id_ != checked->user) {
+      return authentication_failed(
+          "Authentication failed: Client requested an authorization id that is different from the token's principal name");
+    }
+    return ExchangeStep{.principal = checked->principal(), .expires_at = checked->expires_at};
+  }
+
+  const BearerTokenValidator& tokens_;
+  Secret token_;
+  std::string authorization_id_;
+  std::string error_;  // the error message sent to the client
 };
 
 }  // namespace
