@@ -91,7 +91,6 @@ void AclIndex::add(const metadata::Acl& acl) {
   change(acls_of(acl).types[acl.resource_type], acl, grant, true);
   change(for_any_principal_.types[acl.resource_type], acl, grant, true);
   memberships_.add(acl);
-  ++size_;
 }
 
 void AclIndex::remove(const metadata::Acl& acl) {
@@ -100,16 +99,6 @@ void AclIndex::remove(const metadata::Acl& acl) {
   change(acls_of(acl).types[acl.resource_type], acl, grant, false);
   change(for_any_principal_.types[acl.resource_type], acl, grant, false);
   memberships_.remove(acl);
-  --size_;
-}
-
-void AclIndex::clear() {
-  for_any_host_.clear();
-  for_one_host_.clear();
-  for_ranges_.clear();
-  for_any_principal_ = Acls();
-  memberships_ = Memberships();
-  size_ = 0;
 }
 
 // Visits each set of ACLs that applies to the caller.

@@ -35,7 +35,6 @@ class AclIndex {
  public:
   void add(const metadata::Acl& acl);
   void remove(const metadata::Acl& acl);  // `acl` must have been added
-  void clear();
 
   // `principal` has the form "User:alice"; `host` is the client's IP address.
   Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource, Groups groups = {}) const;
@@ -46,7 +45,6 @@ class AclIndex {
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
                   Groups groups = {}) const;
   const Memberships& memberships() const { return memberships_; }
-  size_t size() const { return size_; }
 
  private:
   // The operations allowed and denied for one resource name.
@@ -81,7 +79,6 @@ class AclIndex {
   std::map<size_t, ByText<ByText<Acls>>> for_ranges_;  // by prefix length, network, then principal
   Acls for_any_principal_;                             // all ACLs, ignoring principal and host
   Memberships memberships_;
-  size_t size_ = 0;
 };
 
 }  // namespace weir::security

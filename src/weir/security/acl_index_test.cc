@@ -80,7 +80,6 @@ TEST(AclIndex, matches_the_reference_authorizer) {
         book.acls.push_back(random_acl(draw));
         index.add(book.acls.back());
       }
-      ASSERT_EQ(index.size(), book.acls.size());
       for (int question = 0; question < 20; ++question) {
         const Resource resource{static_cast<ResourceType>(draw.between(2, 3)), kNames[draw.below(6)]};
         const auto operation = static_cast<Operation>(draw.between(3, kOperationMax));

@@ -40,7 +40,7 @@ TEST(AclPeer, matches_apache_kafka) {
     std::string word;
     line >> word;
     if (word == "world") {
-      index.clear();
+      index = AclIndex();
       line >> allows_without_acl;
     } else if (word == "rule") {
       index.add(read_acl(line));

@@ -46,24 +46,4 @@ std::optional<auth::TokenLogin> ImageCredentials::token(std::string_view id) con
                           .expires_at = std::min(found->expiry_ms, found->max_ms)};
 }
 
-std::optional<auth::ScramKeys> StoredCredentials::scram_keys(auth::Hash hash, std::string_view user) const {
-  const metadata::ImageRef image = metadata_.image();
-  return ImageCredentials(*image, token_key_).scram_keys(hash, user);
-}
-
-auth::ScramParameters StoredCredentials::mock_parameters(auth::Hash hash, std::string_view start_name) const {
-  const metadata::ImageRef image = metadata_.image();
-  return ImageCredentials(*image, token_key_).mock_parameters(hash, start_name);
-}
-
-std::optional<Uuid> StoredCredentials::user_id(std::string_view user) const {
-  const metadata::ImageRef image = metadata_.image();
-  return ImageCredentials(*image, token_key_).user_id(user);
-}
-
-std::optional<auth::TokenLogin> StoredCredentials::token(std::string_view id) const {
-  const metadata::ImageRef image = metadata_.image();
-  return ImageCredentials(*image, token_key_).token(id);
-}
-
 }  // namespace weir::security

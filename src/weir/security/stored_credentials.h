@@ -37,14 +37,20 @@ class StoredCredentials final : public auth::Credentials {
   StoredCredentials(const metadata::MetadataService& metadata, Bytes secret, std::string token_key = {})
       : metadata_(metadata), secret_(std::move(secret)), token_key_(std::move(token_key)) {}
 
-  std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override;
+  std::optional<auth::ScramKeys> scram_keys(auth::Hash hash, std::string_view user) const override {
+    return current().scram_keys(hash, user);
+  }
   std::optional<auth::Secret> plain_password(std::string_view /*user*/) const override { return std::nullopt; }
   Bytes server_secret() const override { return secret_; }
-  auth::ScramParameters mock_parameters(auth::Hash hash, std::string_view start_name) const override;
-  std::optional<Uuid> user_id(std::string_view user) const override;
-  std::optional<auth::TokenLogin> token(std::string_view id) const override;
+  auth::ScramParameters mock_parameters(auth::Hash hash, std::string_view start_name) const override {
+    return current().mock_parameters(hash, start_name);
+  }
+  std::optional<Uuid> user_id(std::string_view user) const override { return current().user_id(user); }
+  std::optional<auth::TokenLogin> token(std::string_view id) const override { return current().token(id); }
 
  private:
+  ImageCredentials current() const { return {*metadata_.image(), token_key_}; }
+
   const metadata::MetadataService& metadata_;
   Bytes secret_;
   std::string token_key_;
