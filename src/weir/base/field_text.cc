@@ -1,6 +1,6 @@
 #include "weir/base/field_text.h"
 
-#include <algorithm>
+#include "weir/base/split.h"
 
 namespace weir {
 
@@ -29,8 +29,7 @@ void FieldReader::operator()(std::string_view name, TextMap& values) const {
 std::vector<std::string> FieldReader::find(std::string_view name) const {
   std::vector<std::string> values;
   for (std::string_view rest = text_; !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+    const std::string_view line = take_part(rest, '\n');
     if (!line.starts_with(name) || !line.substr(name.size()).starts_with('=')) continue;
     std::string& value = values.emplace_back();
     for (size_t i = name.size() + 1; i < line.size(); ++i) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/base/text_file.h"
 
 namespace weir {
@@ -72,17 +73,10 @@ std::unexpected<Error> half_character(int line, std::string_view escape) {
 }
 
 Result<uint32_t> hex4(std::string_view text, size_t at, int line) {
-  uint32_t code = 0;
   if (at + 4 > text.size()) return bad_escape(line, text.substr(at - 2));
-  for (const char c : text.substr(at, 4)) {
-    const int digit = c >= '0' && c <= '9'   ? c - '0'
-                      : c >= 'a' && c <= 'f' ? c - 'a' + 10
-                      : c >= 'A' && c <= 'F' ? c - 'A' + 10
-                                             : -1;
-    if (digit < 0) return bad_escape(line, text.substr(at - 2, 6));
-    code = code * 16 + static_cast<uint32_t>(digit);
-  }
-  return code;
+  const std::optional<uint32_t> code = parse_integer<uint32_t>(text.substr(at, 4), {.base = 16});
+  if (!code) return bad_escape(line, text.substr(at - 2, 6));
+  return *code;
 }
 
 Result<std::string> unescaped(std::string_view text, int line) {

@@ -12,7 +12,6 @@ namespace {
 
 // Parses "0.85" as thousandths. An invalid value counts as 1, as in browsers.
 int quality(std::string_view text) {
-  if (text.starts_with("1")) return 1000;
   if (!text.starts_with("0")) return 1000;
   std::string digits(text.substr(std::min<size_t>(text.size(), 2), 3));
   digits.resize(3, '0');
