@@ -66,7 +66,7 @@ class LoopbackConnection final : public rpc::Connection, public std::enable_shar
     if (in_flight_ >= kInFlightMax) co_return fail(ErrorCode::kUnavailable, "too many in-flight requests");
     WEIR_CO_TRY(const int16_t version, version_of(static_cast<protocol::ApiKey>(call.request_type.key), version_max));
     ++in_flight_;
-    PendingCall pending(transport_.executor_, patience, closing_.token());
+    PendingCall pending(transport_.context_.environment.executor, patience, closing_.token());
     Result<void> done = co_await serve(call, version, &pending);
     --in_flight_;
     if (pending.abort_reason()) co_return fail(*pending.abort_reason());
@@ -97,12 +97,12 @@ class LoopbackConnection final : public rpc::Connection, public std::enable_shar
   size_t in_flight_ = 0;
 };
 
-LoopbackTransport::LoopbackTransport(runtime::Executor& executor, server::Services& services, runtime::Endpoint advertised,
-                                     std::string client_id, auth::Caller caller)
-    : executor_(executor),
+LoopbackTransport::LoopbackTransport(const NodeContext& context, server::Services& services, std::string client_id,
+                                     auth::Caller caller)
+    : context_(context),
       services_(services),
       listener_(services.options.listeners.at(inter_broker_listener(services.options.listeners, services.static_config))),
-      advertised_(std::move(advertised)),
+      advertised_(inter_broker_address(context.options)),
       client_id_(std::move(client_id)),
       caller_(std::move(caller)),
       peer_(caller_.is_owner ? kSelf : runtime::Endpoint{caller_.host, 0}) {}
@@ -119,6 +119,13 @@ std::unique_ptr<server::Session> LoopbackTransport::begin_session() const {
 bool LoopbackTransport::reaches(const runtime::Endpoint& to) const { return to == kSelf || to == advertised_; }
 
 client::ClientOptions LoopbackTransport::client() { return {.bootstrap = {kSelf}, .transport = this, .client_id = client_id_}; }
+
+client::ClientOptions LoopbackTransport::node_client() {
+  WEIR_ASSERT(is_node_owner());
+  client::ClientOptions options = client();
+  options.identity = context_.options.to_brokers.identity;
+  return options;
+}
 
 Task<Result<rpc::ConnectionPtr>> LoopbackTransport::connect(runtime::Endpoint to, rpc::Patience patience) {
   co_return std::make_shared<LoopbackConnection>(*this);

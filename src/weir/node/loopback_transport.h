@@ -8,6 +8,7 @@
 
 #include "weir/auth/access_control.h"
 #include "weir/client/cluster.h"
+#include "weir/node/node_context.h"
 #include "weir/server/request.h"
 
 namespace weir::server {
@@ -18,12 +19,14 @@ namespace weir::node {
 
 class LoopbackTransport final : public rpc::Transport {
  public:
-  // `advertised` is this broker's address; other addresses are reached over the network. Requests run as `caller`.
-  LoopbackTransport(runtime::Executor& executor, server::Services& services, runtime::Endpoint advertised, std::string client_id,
+  // Addresses other than this broker's are reached over the network. Requests run as `caller`.
+  LoopbackTransport(const NodeContext& context, server::Services& services, std::string client_id,
                     auth::Caller caller = {.principal = {}, .host = {}, .is_owner = true});
 
   // Options for a client that uses this transport.
   client::ClientOptions client();
+  // Like client(), but the client logs in to other brokers as this node. Requires is_node_owner().
+  client::ClientOptions node_client();
   // Creates a broker session for the caller. The session must not outlive the transport.
   std::unique_ptr<server::Session> begin_session() const;
   // Returns true if requests run as the node itself.
@@ -34,7 +37,7 @@ class LoopbackTransport final : public rpc::Transport {
  private:
   friend class LoopbackConnection;
 
-  runtime::Executor& executor_;
+  const NodeContext& context_;
   server::Services& services_;
   const server::ListenerOptions& listener_;
   runtime::Endpoint advertised_;

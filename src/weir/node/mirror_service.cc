@@ -7,7 +7,6 @@
 #include "weir/metadata/mirrors.h"
 #include "weir/mirror/sync/mirror_coordinator.h"
 #include "weir/node/broker.h"
-#include "weir/node/inter_broker_listener.h"
 #include "weir/node/loopback_transport.h"
 #include "weir/runtime/stop_forwarder.h"
 #include "weir/server/context.h"
@@ -23,8 +22,8 @@ struct MirrorParts final : mirror::PartitionStateStore {
         outside(env, options.engine.sender.outbound, options.engine.connector_access, options.engine.sender.proxy),
         dialer(env, options.engine.sender.outbound),
         sources(outside, options.server.shards),
-        transport(env.executor, services, inter_broker_address(options), "weir-mirror"),
-        cluster(context.named("mirror", context.to_brokers), client_options()),
+        transport(context, services, "weir-mirror"),
+        cluster(context.named("mirror", context.to_brokers), transport.node_client()),
         destination{env,
                     services.metadata,
                     services.peers,
@@ -45,12 +44,6 @@ struct MirrorParts final : mirror::PartitionStateStore {
 
   Task<Result<void>> save(std::vector<metadata::MirrorPartitionUpdate> updates, rpc::Patience patience) override {
     return destination.apply({.updates = std::move(updates)}, patience.stop);
-  }
-
-  client::ClientOptions client_options() {
-    client::ClientOptions local = transport.client();
-    local.identity = options.to_brokers.identity;
-    return local;
   }
 
   const NodeOptions& options;

@@ -5,7 +5,6 @@
 #include "weir/client/consumer.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
-#include "weir/node/inter_broker_listener.h"
 #include "weir/runtime/private_file.h"
 #include "weir/server/context.h"
 
@@ -55,10 +54,8 @@ Task<Result<void>> AuditWriter::serve() {
                          "1 while changes are rejected because the audit log is not writable and weir.audit.required is true.",
                          {}, [&trail] { return trail.is_required() && trail.is_unwritable() ? 1.0 : 0.0; });
   if (!trail.is_enabled()) co_return Result<void>();
-  transport_.emplace(environment_.executor, broker_.services(), inter_broker_address(context_.options), "weir-audit");
-  client::ClientOptions client = transport_->client();
-  client.identity = context_.options.to_brokers.identity;
-  cluster_ = std::make_unique<client::Cluster>(environment_, std::move(client));
+  transport_.emplace(context_, broker_.services(), "weir-audit");
+  cluster_ = std::make_unique<client::Cluster>(environment_, transport_->node_client());
   tasks_.spawn(&AuditWriter::run, this);
   co_return Result<void>();
 }

@@ -59,13 +59,13 @@ class ProxiedConnection final : public rpc::Connection {
 }  // namespace
 
 Task<Result<rpc::ConnectionPtr>> CallerTransport::connect(runtime::Endpoint to, rpc::Patience patience) {
-  WEIR_CO_TRY(rpc::ConnectionPtr here, co_await loopback_->connect(to, patience));
-  if (loopback_->reaches(to)) co_return here;
+  WEIR_CO_TRY(rpc::ConnectionPtr here, co_await loopback_.connect(to, patience));
+  if (loopback_.reaches(to)) co_return here;
   const rpc::ConnectionOptions options{.client_id = "weir-console", .identity = node_};
   WEIR_CO_TRY(rpc::ConnectionPtr there,
               co_await rpc::NetworkConnection::open(to_brokers_, loops_, std::move(to), options, patience));
-  if (loopback_->is_node_owner()) co_return there;
-  co_return std::make_shared<ProxiedConnection>(services_, std::move(here), std::move(there), *loopback_);
+  if (loopback_.is_node_owner()) co_return there;
+  co_return std::make_shared<ProxiedConnection>(services_, std::move(here), std::move(there), loopback_);
 }
 
 }  // namespace weir::node

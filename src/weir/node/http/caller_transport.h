@@ -14,24 +14,27 @@ namespace weir::node {
 
 class CallerTransport final : public console::UserTransport {
  public:
-  // `to_brokers` connects to other nodes, and `node` is the identity used on those connections. `loopback` sends requests to the
-  // local broker as the user.
-  CallerTransport(runtime::Environment to_brokers, std::shared_ptr<const auth::Identity> node, server::Services& services,
-                  std::unique_ptr<LoopbackTransport> loopback)
-      : to_brokers_(to_brokers),
-        node_(std::move(node)),
+  CallerTransport(NodeContext& context, server::Services& services, std::string client_id, auth::Caller caller)
+      : to_brokers_(context.to_brokers.environment()),
+        node_(context.options.to_brokers.identity),
         services_(services),
-        loopback_(std::move(loopback)),
-        loops_(to_brokers.executor) {}
+        loopback_(context, services, std::move(client_id), std::move(caller)),
+        loops_(to_brokers_.executor) {}
 
+  // Options for a client that uses this transport.
+  client::ClientOptions client() {
+    client::ClientOptions options = loopback_.client();
+    options.transport = this;
+    return options;
+  }
   runtime::Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
   runtime::Task<void> close() override { (void)co_await loops_.join(); }
 
  private:
-  runtime::Environment to_brokers_;
-  std::shared_ptr<const auth::Identity> node_;
+  runtime::Environment to_brokers_;             // connects to other nodes
+  std::shared_ptr<const auth::Identity> node_;  // the identity used on those connections
   server::Services& services_;
-  std::unique_ptr<LoopbackTransport> loopback_;
+  LoopbackTransport loopback_;  // sends requests to the local broker as the user
   runtime::TaskGroup loops_;
 };
 

@@ -3,7 +3,6 @@
 #include "weir/node/auth/oidc_client.h"
 #include "weir/node/http/caller_transport.h"
 #include "weir/node/http/descriptor_share.h"
-#include "weir/node/inter_broker_listener.h"
 #include "weir/node/pod_names.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
@@ -48,9 +47,8 @@ Task<Result<void>> Web::open() {
   state_.emplace(context_.environment.executor, controller_.metadata(), context_.stop);
   const bool has_history = options.is_broker && options.process != nullptr;  // a simulated node has no process
   const std::string history_dir = has_history ? runtime::parent_directory(options.state_dir) + "/history" : "";
-  registry_transport_.emplace(context_.environment.executor, broker_.services(), inter_broker_address(options), "weir-registry");
-  client::ClientOptions registry_client = registry_transport_->client();
-  registry_client.identity = options.to_brokers.identity;
+  registry_transport_.emplace(context_, broker_.services(), "weir-registry");
+  client::ClientOptions registry_client = registry_transport_->node_client();
   registry_client.retry_backoff.first = 20ms;
   registry_cluster_.emplace(context_.named("registry", context_.to_brokers), std::move(registry_client));
   registry_.emplace(*registry_cluster_, security_.access_control);
@@ -88,13 +86,8 @@ Task<Result<void>> Web::open() {
 }
 
 console::UserBackends Web::backends_for(const auth::Caller& caller) {
-  auto own = std::make_unique<LoopbackTransport>(context_.environment.executor, broker_.services(),
-                                                 inter_broker_address(context_.options), "weir-console", caller);
-  client::ClientOptions client = own->client();
-  auto transport = std::make_unique<CallerTransport>(context_.to_brokers.environment(), context_.options.to_brokers.identity,
-                                                     broker_.services(), std::move(own));
-  client.transport = transport.get();
-  return {.client = std::move(client),
+  auto transport = std::make_unique<CallerTransport>(context_, broker_.services(), "weir-console", caller);
+  return {.client = transport->client(),
           .transport = std::move(transport),
           .engine = sql_.engine_for(caller),
           .sql = sql_.routes_for(caller)};

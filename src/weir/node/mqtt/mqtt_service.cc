@@ -12,7 +12,6 @@
 #include "weir/node/auth/service_security.h"
 #include "weir/node/broker.h"
 #include "weir/node/http/caller_transport.h"
-#include "weir/node/inter_broker_listener.h"
 #include "weir/node/listeners.h"
 #include "weir/node/mqtt/mqtt_topics.h"
 #include "weir/node/node_context.h"
@@ -27,29 +26,24 @@ constexpr size_t kMqttDescriptorShare = 4;     // MQTT clients may use a quarter
 
 class MqttBrokerAccess final : public mqtt::BrokerAccess {
  public:
-  MqttBrokerAccess(NodeContext& context, server::Services& services, const auth::Caller& caller) : services_(services) {
-    auto loopback = std::make_unique<LoopbackTransport>(context.environment.executor, services,
-                                                        inter_broker_address(context.options), kMqttClientId, caller);
-    client_ = loopback->client();
-    client_.transport =
-        &transport_.emplace(context.to_brokers.environment(), context.options.to_brokers.identity, services, std::move(loopback));
+  MqttBrokerAccess(NodeContext& context, server::Services& services, const auth::Caller& caller)
+      : services_(services), transport_(context, services, kMqttClientId, caller) {
     if (!caller.is_owner) server::log_in(session_, caller.principal);
     request_.client_id = kMqttClientId;
     request_.session = &session_;
   }
 
-  client::ClientOptions client() override { return client_; }
+  client::ClientOptions client() override { return transport_.client(); }
   Duration charge(size_t bytes) override {
     const metadata::QuotaTable& quotas = services_.metadata.image()->quotas;
     if (quotas.empty()) return {};
     return services_.quotas.charge(quotas, request_, {.produced_bytes = bytes}, services_.environment.executor.now());
   }
-  Task<void> close() override { return transport_->close(); }
+  Task<void> close() override { return transport_.close(); }
 
  private:
   server::Services& services_;
-  std::optional<CallerTransport> transport_;
-  client::ClientOptions client_;
+  CallerTransport transport_;
   server::Session session_;
   server::RequestInfo request_;
 };

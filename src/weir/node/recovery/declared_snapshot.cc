@@ -11,7 +11,6 @@
 #include "weir/metadata/recoveries.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/node/broker.h"
-#include "weir/node/inter_broker_listener.h"
 #include "weir/node/loopback_transport.h"
 #include "weir/node/recovery/snapshot_marker.h"
 #include "weir/server/context.h"
@@ -31,14 +30,11 @@ class SnapshotRecorder final : public Component {
   }
 
   Task<Result<void>> serve() override {
-    const NodeOptions& options = context_.options;
     if (!marker_) co_return Result<void>();
     id_ = env_.random.uuid();
-    if (options.is_broker) {
-      client::ClientOptions client =
-          transport_.emplace(env_.executor, broker_.services(), inter_broker_address(options), "weir-recovery").client();
-      client.identity = options.to_brokers.identity;
-      cluster_.emplace(context_.named("recovery", context_.to_brokers), std::move(client));
+    if (context_.options.is_broker) {
+      transport_.emplace(context_, broker_.services(), "weir-recovery");
+      cluster_.emplace(context_.named("recovery", context_.to_brokers), transport_->node_client());
     }
     tasks_.spawn(&run, this);
     co_return Result<void>();

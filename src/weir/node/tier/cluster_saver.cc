@@ -10,7 +10,6 @@
 #include "weir/metadata/mirrors.h"
 #include "weir/metadata/recoveries.h"
 #include "weir/node/broker.h"
-#include "weir/node/inter_broker_listener.h"
 #include "weir/node/loopback_transport.h"
 #include "weir/node/tier/saved_parts.h"
 #include "weir/node/tier_store.h"
@@ -71,10 +70,8 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
     WEIR_CO_TRY(objects_, co_await open_tier_store(env_, options.static_config, stop_.token()));
     if (objects_ == nullptr) co_return Result<void>();
     store_.emplace(env_, *objects_, options.server.cluster_id);
-    client::ClientOptions client =
-        transport_.emplace(env_.executor, broker_.services(), inter_broker_address(options), "weir-tier").client();
-    client.identity = options.to_brokers.identity;
-    cluster_.emplace(context_.named("tier", context_.to_brokers), std::move(client));
+    transport_.emplace(context_, broker_.services(), "weir-tier");
+    cluster_.emplace(context_.named("tier", context_.to_brokers), transport_->node_client());
     co_await service().subscribe(*this);
     tasks_.spawn(&run, this);
     co_return Result<void>();
