@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/metadata/dynamic_options.h"
 #include "weir/metadata/metadata_version.h"
@@ -31,9 +32,7 @@ CordonedPaths resolve_cordoned(std::string_view value, const std::vector<std::st
     return resolved;
   }
   while (!value.empty()) {
-    const std::string_view entry = value.substr(0, value.find(','));
-    value.remove_prefix(std::min(entry.size() + 1, value.size()));
-    std::string_view path = trim(entry);
+    std::string_view path = trim(take_part(value, ','));
     while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);
     if (const auto found = std::ranges::find(log_dirs, path); found != log_dirs.end()) {
       resolved.directories.insert(static_cast<size_t>(found - log_dirs.begin()));

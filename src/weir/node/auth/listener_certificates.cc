@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/metadata/dynamic_options.h"
 #include "weir/metadata/topic_config.h"
@@ -39,8 +40,7 @@ Task<void> ListenerCertificates::load() {
     co_return;
   }
   for (std::string_view rest = as_text(*content); !rest.empty();) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const std::string_view line = take_part(rest, '\n');
     const size_t equals = line.find('=');
     const std::optional<Bytes> value = equals == std::string_view::npos ? std::nullopt : base64_decode(line.substr(equals + 1));
     if (value) saved_.set(std::string(line.substr(0, equals)), std::string(as_text(*value)));

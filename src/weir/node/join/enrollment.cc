@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/reader.h"
+#include "weir/base/writer.h"
 #include "weir/node/join/join_wait_log.h"
 #include "weir/node/join/seeds.h"
 #include "weir/protocol/sasl_authenticate.h"
@@ -26,11 +27,9 @@ constexpr size_t kSharedFileBytesMax = 64 << 10;
 constexpr Duration kEnrollmentTimeout = 10s;
 constexpr Duration kEnrollmentRetryPause = 250ms;
 
-void put_sized(Bytes& out, ByteView content) {
-  std::byte size[4];
-  store_be(size, static_cast<uint32_t>(content.size()));
-  out.insert(out.end(), std::begin(size), std::end(size));
-  out.insert(out.end(), content.begin(), content.end());
+void put_sized(Writer& out, ByteView content) {
+  out.u32(static_cast<uint32_t>(content.size()));
+  out.bytes(content);
 }
 
 // Unknown file names come from a newer node and are ignored.
@@ -154,7 +153,7 @@ Task<Result<void>> check_ca_matches(NodeContext& context, const auth::Invitation
 }  // namespace
 
 Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir) {
-  Bytes all;
+  Writer all;
   for (const std::string_view name : kSharedFiles) {
     const Result<Bytes> content = co_await runtime::read_file(disk, fmt::format("{}/{}", state_dir, name), kSharedFileBytesMax);
     if (!content && content.error().code() == ErrorCode::kNotFound) continue;
@@ -162,7 +161,7 @@ Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir
     put_sized(all, as_bytes(name));
     put_sized(all, *content);
   }
-  co_return all;
+  co_return std::move(all).take();
 }
 
 Task<Result<void>> enroll(NodeContext& context) {

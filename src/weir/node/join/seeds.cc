@@ -6,11 +6,12 @@
 #include <fmt/format.h>
 
 #include "weir/auth/digest.h"
-#include "weir/base/endian.h"
 #include "weir/base/text.h"
 #include "weir/node/join/registration.h"
+#include "weir/node/sql/frames.h"
 #include "weir/protocol/api_versions.h"
 #include "weir/protocol/frame.h"
+#include "weir/runtime/close_timer.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::node {
@@ -24,38 +25,6 @@ constexpr Duration kProbeAcceptPause = 100ms;  // after a failed accept
 constexpr size_t kProbeBytesMax = 64 << 10;
 constexpr size_t kProbeConnectionsMax = 64;
 constexpr std::string_view kProbeMark = "weir-seed";
-
-// Closes a stream after kProbeTimeout, which ends its pending operations.
-class ProbeDeadline final : private runtime::Timer {
- public:
-  ProbeDeadline(runtime::Executor& executor, runtime::Stream& stream) : stream_(stream) {
-    executor.arm(*this, executor.now() + kProbeTimeout);
-  }
-
- private:
-  void on_fire() override { stream_.close(); }
-
-  runtime::Stream& stream_;
-};
-
-Task<Result<void>> read_probe_bytes(runtime::Stream* stream, MutableBytes into) {
-  while (!into.empty()) {
-    WEIR_CO_TRY(const size_t count, co_await stream->read_some(into));
-    if (count == 0) co_return fail(ErrorCode::kConnectionClosed);
-    into = into.subspan(count);
-  }
-  co_return Result<void>();
-}
-
-Task<Result<Bytes>> read_probe_frame(runtime::Stream* stream) {
-  std::byte head[protocol::kFrameSizeBytes];
-  WEIR_CO_CHECK(co_await read_probe_bytes(stream, head));
-  const auto size = load_be<uint32_t>(head);
-  if (size > kProbeBytesMax) co_return fail(ErrorCode::kMalformedFrame);
-  Bytes frame(size);
-  WEIR_CO_CHECK(co_await read_probe_bytes(stream, frame));
-  co_return frame;
-}
 
 std::vector<std::string> probe_lines(std::string_view text) {
   std::vector<std::string> lines;
@@ -154,20 +123,19 @@ Task<void> SeedWait::accept_loop(SeedWait* self, runtime::Listener* listener) {
 
 // Closes the connections of clients and of nodes that try to join.
 Task<void> SeedWait::respond(SeedWait* self, std::unique_ptr<runtime::Stream> stream) {
-  ProbeDeadline deadline(self->context_.environment.executor, *stream);
-  const Result<Bytes> frame = co_await read_probe_frame(stream.get());
+  runtime::Executor& executor = self->context_.environment.executor;
+  runtime::CloseTimer deadline(*stream);
+  executor.arm(deadline, executor.now() + kProbeTimeout);
+  const Result<std::string> frame = co_await receive_frame(stream.get(), kProbeBytesMax);
   if (!frame) co_return;
-  const Result<protocol::RequestHead> head = protocol::read_request_head(*frame);
+  const Result<protocol::RequestHead> head = protocol::read_request_head(as_bytes(*frame));
   const std::string request = head ? head->client_id.value_or("") : "";
   const std::vector<std::string> lines = probe_lines(request);
   if (lines.size() < 2 || lines[0] != kProbeMark) co_return;
   const auth::Secret& secret = self->context_.options.join_secret;
   const bool is_authentic = auth::constant_time_equal(as_bytes(probe_request(secret, lines[1])), as_bytes(request));
   const std::string response = is_authentic ? probe_response(secret, lines[1], self->own_status()) : std::string(kProbeMark);
-  std::byte size[protocol::kFrameSizeBytes];
-  store_be(size, static_cast<uint32_t>(response.size()));
-  const ByteView parts[] = {size, as_bytes(response)};
-  (void)co_await stream->write_all(parts);
+  (void)co_await send_frame(stream.get(), as_bytes(response));
 }
 
 Task<Result<SeedStatus>> SeedWait::probe(runtime::Endpoint seed) {
@@ -181,17 +149,18 @@ Task<Result<SeedStatus>> SeedWait::probe(runtime::Endpoint seed) {
   for (const SharedBytes& slice : request) parts.push_back(slice.view());
   WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream,
               co_await environment.network.connect(seed, Deadline::at(environment.executor.now() + kProbeTimeout)));
-  ProbeDeadline deadline(environment.executor, *stream);
+  runtime::CloseTimer deadline(*stream);
+  environment.executor.arm(deadline, environment.executor.now() + kProbeTimeout);
   (void)co_await stream->write_all(parts);  // a failure ends the read too
-  const Result<Bytes> frame = co_await read_probe_frame(stream.get());
-  const std::vector<std::string> lines = probe_lines(frame ? as_text(*frame) : "");
+  const Result<std::string> frame = co_await receive_frame(stream.get(), kProbeBytesMax);
+  const std::vector<std::string> lines = probe_lines(frame.value_or(""));
   if (lines.empty() || lines[0] != kProbeMark) {
     co_return fail(ErrorCode::kInvalidRequest, fmt::format("{} is not a new node with a list of seeds", seed.text()));
   }
   constexpr size_t kResponseLines = 7;
   if (lines.size() == kResponseLines) {
     SeedStatus status{.address = lines[2], .seeds = lines[3], .node_id = lines[4], .cluster_id = lines[5]};
-    if (auth::constant_time_equal(as_bytes(probe_response(secret, nonce, status)), *frame)) co_return status;
+    if (auth::constant_time_equal(as_bytes(probe_response(secret, nonce, status)), as_bytes(*frame))) co_return status;
   }
   co_return fail(ErrorCode::kSaslAuthenticationFailed,
                  fmt::format("{} has a different join secret; use the same secret on all nodes", seed.text()));

@@ -36,12 +36,11 @@ Task<Result<void>> send_frame(runtime::Stream* stream, ByteView payload) {
 
 Task<Result<void>> send_owned_frame(runtime::Stream* stream, Bytes payload) { co_return co_await send_frame(stream, payload); }
 
-Task<Result<std::string>> receive_frame(runtime::Stream* stream) {
+Task<Result<std::string>> receive_frame(runtime::Stream* stream, size_t bytes_max) {
   std::array<std::byte, sizeof(uint32_t)> head{};
   WEIR_CO_CHECK(co_await read_frame_part(stream, head));
   const auto size = load_be<uint32_t>(head.data());
-  if (size > kLinkFrameBytesMax)
-    co_return fail(ErrorCode::kMalformedFrame, fmt::format("frame of {} bytes exceeds the size limit", size));
+  if (size > bytes_max) co_return fail(ErrorCode::kMalformedFrame, fmt::format("frame of {} bytes exceeds the size limit", size));
   std::string payload(size, '\0');
   WEIR_CO_CHECK(co_await read_frame_part(stream, std::as_writable_bytes(std::span(payload))));
   co_return payload;

@@ -1,4 +1,4 @@
-// Messages on a stream between the broker and the SQL process.
+// Messages on a stream between the broker and the SQL process. The probes of join/seeds.h use the same frames.
 //
 // Format: a frame is a big-endian uint32 size followed by that many bytes. A read never consumes bytes beyond the frame.
 //
@@ -21,7 +21,7 @@ using runtime::Task;
 inline constexpr size_t kLinkFrameBytesMax = 128 << 20;
 
 Task<Result<void>> send_frame(runtime::Stream* stream, ByteView payload);
-Task<Result<std::string>> receive_frame(runtime::Stream* stream);
+Task<Result<std::string>> receive_frame(runtime::Stream* stream, size_t bytes_max = kLinkFrameBytesMax);
 Task<Result<void>> send_owned_frame(runtime::Stream* stream, Bytes payload);
 
 template <typename T>
