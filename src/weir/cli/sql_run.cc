@@ -60,12 +60,6 @@ struct RunArgs {
   std::string log_level = "info";
 };
 
-runtime::Task<Result<void>> run_views(runtime::Environment* environment, const node::StandaloneSqlOptions* options,
-                                      runtime::StopToken stop) {
-  node::StandaloneSql process(*environment, *options);
-  co_return co_await process.run(stop);
-}
-
 // The names become parts of topic names and group instance IDs.
 Result<void> check_group_names(const RunArgs& args) {
   if (args.member && !args.group) return fail(ErrorCode::kInvalidArgument, "--member requires --group");
@@ -131,7 +125,7 @@ int run_file(RunArgs args) {
   options.engine.group = args.group.value_or("");
   options.engine.member = args.member.value_or("");
   options.engine.dir = state_dir;
-  const Serve serve = [&](runtime::StopToken stop) { return run_views(&process.environment(), &options, stop); };
+  const Serve serve = [&](runtime::StopToken stop) { return node::run_standalone_sql(process.environment(), options, stop); };
   return process.run(serve_until_signal, &process, &serve);
 }
 

@@ -147,64 +147,60 @@ struct GroupLoad {
 
 }  // namespace
 
-StandaloneSql::StandaloneSql(runtime::Environment environment, StandaloneSqlOptions options)
-    : environment_(environment), options_(std::move(options)) {}
-
-Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
-  const EngineShards& shards = options_.shards;
-  const std::string& group = options_.engine.group;
-  if (!group.empty() && options_.engine.member.empty()) {
-    WEIR_CO_TRY(options_.engine.member, co_await default_member_name(&environment_, options_.engine.dir, options_.host_name));
+Task<Result<void>> run_standalone_sql(runtime::Environment environment, StandaloneSqlOptions options, runtime::StopToken stop) {
+  const EngineShards& shards = options.shards;
+  const std::string& group = options.engine.group;
+  if (!group.empty() && options.engine.member.empty()) {
+    WEIR_CO_TRY(options.engine.member, co_await default_member_name(&environment, options.engine.dir, options.host_name));
   }
-  options_.engine.publisher = "group-" + group;
+  options.engine.publisher = "group-" + group;
   if (group.empty()) {
     // The engine reports a directory that cannot be used.
-    const Result<std::string> name = co_await default_member_name(&environment_, options_.engine.dir, options_.host_name);
-    options_.engine.publisher = name.value_or("");
+    const Result<std::string> name = co_await default_member_name(&environment, options.engine.dir, options.host_name);
+    options.engine.publisher = name.value_or("");
   }
-  options_.engine.directory_id = options_.host_name + ":" + options_.engine.dir;
+  options.engine.directory_id = options.host_name + ":" + options.engine.dir;
   runtime::Event ready;
   EngineHost host(*shards.here, *shards.there, *shards.environment);
   CallerEngine engine(host);
-  EndpointListener endpoints(environment_, shards, host, nullptr, options_.process);
-  SqlPages pages(environment_, options_, ready, host, endpoints);
+  EndpointListener endpoints(environment, shards, host, nullptr, options.process);
+  SqlPages pages(environment, options, ready, host, endpoints);
   const AllowAll access_control;
-  console::FileState state(environment_, options_.engine.dir + "/console.json");
-  HttpServiceOptions http_options{access_control, pages, pages, pages, state, options_.engine.dir + "/history"};
-  http_options.proxy = options_.http.proxy;
-  http_options.limits = options_.http.limits;
-  HttpService http_service(environment_, http_options);
-  LocalSessions sessions(environment_, host, nullptr);
-  PgService pg_service(environment_, options_.postgres, sessions);
-  Result<void> outcome = co_await http_service.listen(options_.http);
+  console::FileState state(environment, options.engine.dir + "/console.json");
+  HttpServiceOptions http_options{access_control, pages, pages, pages, state, options.engine.dir + "/history"};
+  http_options.proxy = options.http.proxy;
+  http_options.limits = options.http.limits;
+  HttpService http_service(environment, http_options);
+  LocalSessions sessions(environment, host, nullptr);
+  PgService pg_service(environment, options.postgres, sessions);
+  Result<void> outcome = co_await http_service.listen(options.http);
   if (outcome) {
     http_service.serve();
-    outcome = co_await host.start(options_.engine, {.bootstrap = options_.bootstrap, .client_id = "weir-sql"});
+    outcome = co_await host.start(options.engine, {.bootstrap = options.bootstrap, .client_id = "weir-sql"});
   }
-  GroupLoad load{environment_, options_, engine};
-  runtime::TaskGroup loading(environment_.executor);
+  GroupLoad load{environment, options, engine};
+  runtime::TaskGroup loading(environment.executor);
   if (outcome && !group.empty()) {
-    environment_.log.info("joining group {} as member {}", group, options_.engine.member);
+    environment.log.info("joining group {} as member {}", group, options.engine.member);
     loading.spawn(&GroupLoad::run, &load);
-    (void)co_await load.attempted.wait(environment_.executor, Deadline::at(environment_.executor.now() + kGroupLoadWaitMax),
-                                       stop);
+    (void)co_await load.attempted.wait(environment.executor, Deadline::at(environment.executor.now() + kGroupLoadWaitMax), stop);
     load.attempted.set();
     outcome = load.outcome;
   } else if (outcome) {
-    const auto made = co_await engine.execute(options_.sql, {.unit = options_.unit});
+    const auto made = co_await engine.execute(options.sql, {.unit = options.unit});
     if (!made) outcome = fail(made.error());
   }
-  if (outcome && options_.endpoints) outcome = co_await endpoints.open(*options_.endpoints, options_.endpoint_tls);
+  if (outcome && options.endpoints) outcome = co_await endpoints.open(*options.endpoints, options.endpoint_tls);
   if (outcome) outcome = co_await pg_service.open();
   if (outcome) {
     (void)co_await pg_service.serve();
     ready.set();
     const auto sql = pg_service.endpoint();
-    environment_.log.info("serving the views of {} at http://{}{}", options_.unit, http_service.local().text(),
-                          sql ? ", SQL at " + sql->text() : "");
+    environment.log.info("serving the views of {} at http://{}{}", options.unit, http_service.local().text(),
+                         sql ? ", SQL at " + sql->text() : "");
     runtime::WaitQueue never;
-    while (!stop.stop_requested()) (void)co_await never.wait(environment_.executor, Deadline::never(), stop);
-    environment_.log.info("stopping");
+    while (!stop.stop_requested()) (void)co_await never.wait(environment.executor, Deadline::never(), stop);
+    environment.log.info("stopping");
   }
   co_await endpoints.stop();
   (void)co_await pg_service.stop();

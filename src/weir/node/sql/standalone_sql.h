@@ -27,17 +27,8 @@ struct StandaloneSqlOptions {
   std::optional<tls::Settings> endpoint_tls = {};
 };
 
-class StandaloneSql {
- public:
-  StandaloneSql(runtime::Environment environment, StandaloneSqlOptions options);
-
-  // Serves until `stop`. Fails if the engine cannot be opened, a SQL statement fails, or a port cannot be bound. In a
-  // group, statements that only cannot be stored now are retried in the background.
-  Task<Result<void>> run(runtime::StopToken stop);
-
- private:
-  runtime::Environment environment_;
-  StandaloneSqlOptions options_;
-};
+// Serves until `stop`. Fails if the engine cannot be opened, a SQL statement fails, or a port cannot be bound. In a group,
+// statements that only cannot be stored now are retried in the background.
+Task<Result<void>> run_standalone_sql(runtime::Environment environment, StandaloneSqlOptions options, runtime::StopToken stop);
 
 }  // namespace weir::node
