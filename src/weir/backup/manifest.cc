@@ -1,10 +1,12 @@
 #include "weir/backup/manifest.h"
 
-#include <charconv>
+#include <limits>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/base/crc32c.h"
+#include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/json_text.h"
 
@@ -22,11 +24,13 @@ constexpr int64_t kVersion = 1;
 
 std::unexpected<Error> wrong_manifest(std::string_view what) { return fail(ErrorCode::kInvalidArgument, fmt::format("backup.json: {}", what)); }
 
-Result<int64_t> whole_of(const JsonValue& object, std::string_view name, int64_t max = INT64_MAX) {
+template <typename Integer>
+Result<Integer> whole_of(const JsonValue& object, std::string_view name) {
+  constexpr Integer kMax = std::numeric_limits<Integer>::max();
   const JsonValue* value = object.field(name);
   if (value == nullptr || !value->whole || *value->whole < 0) return wrong_manifest(fmt::format("\"{}\" must be a non-negative integer", name));
-  if (*value->whole > max) return wrong_manifest(fmt::format("\"{}\" is {}; the maximum is {}", name, *value->whole, max));
-  return *value->whole;
+  if (std::cmp_greater(*value->whole, kMax)) return wrong_manifest(fmt::format("\"{}\" is {}; the maximum is {}", name, *value->whole, kMax));
+  return static_cast<Integer>(*value->whole);
 }
 Result<std::string> text_of(const JsonValue& object, std::string_view name) {
   const JsonValue* value = object.field(name);
@@ -41,20 +45,17 @@ Result<const JsonValue*> list_of(const JsonValue& object, std::string_view name)
 
 Result<BackupPartition> parse_partition(const JsonValue& from) {
   BackupPartition to;
-  WEIR_TRY(const int64_t index, whole_of(from, "partition", INT32_MAX));
-  to.index = static_cast<int32_t>(index);
+  WEIR_TRY(to.index, whole_of<int32_t>(from, "partition"));
   WEIR_TRY(to.file, text_of(from, "file"));
   if (to.file.starts_with('/') || ("/" + to.file + "/").contains("/../")) return wrong_manifest("a file path points outside the backup");
-  WEIR_TRY(to.start, whole_of(from, "start"));
-  WEIR_TRY(to.end, whole_of(from, "end"));
-  WEIR_TRY(const int64_t records, whole_of(from, "records"));
-  WEIR_TRY(const int64_t bytes, whole_of(from, "bytes"));
-  WEIR_TRY(const std::string crc, text_of(from, "crc32c"));
-  to.records = static_cast<uint64_t>(records);
-  to.bytes = static_cast<uint64_t>(bytes);
-  const char* last = crc.data() + crc.size();
-  const auto [end, error] = std::from_chars(crc.data(), last, to.crc, 16);
-  if (error != std::errc() || end != last) return wrong_manifest("\"crc32c\" is not a valid checksum");
+  WEIR_TRY(to.start, whole_of<int64_t>(from, "start"));
+  WEIR_TRY(to.end, whole_of<int64_t>(from, "end"));
+  WEIR_TRY(to.records, whole_of<uint64_t>(from, "records"));
+  WEIR_TRY(to.bytes, whole_of<uint64_t>(from, "bytes"));
+  WEIR_TRY(const std::string crc_text, text_of(from, "crc32c"));
+  const std::optional<uint32_t> crc = parse_integer<uint32_t>(crc_text, {.base = 16});
+  if (!crc) return wrong_manifest("\"crc32c\" is not a valid checksum");
+  to.crc = *crc;
   return to;
 }
 
@@ -79,8 +80,7 @@ Result<BackupTopic> parse_topic(const JsonValue& from) {
   BackupTopic to;
   WEIR_TRY(to.name, text_of(from, "name"));
   if (const JsonValue* id = from.field("id")) to.id = Uuid::parse(id->text).value_or(Uuid());
-  WEIR_TRY(const int64_t replicas, whole_of(from, "replication_factor", INT16_MAX));
-  to.replication_factor = static_cast<int16_t>(replicas);
+  WEIR_TRY(to.replication_factor, whole_of<int16_t>(from, "replication_factor"));
   WEIR_TRY(to.configs, parse_configs(from, "configs", "topic " + to.name));
   if (from.field("inherited_configs") != nullptr) {
     WEIR_TRY(to.inherited_configs, parse_configs(from, "inherited_configs", "topic " + to.name));
@@ -101,13 +101,22 @@ Result<BackupGroup> parse_group(const JsonValue& from) {
   for (const JsonValue& one : positions->items) {
     BackupPosition position;
     WEIR_TRY(position.topic, text_of(one, "topic"));
-    WEIR_TRY(const int64_t partition, whole_of(one, "partition", INT32_MAX));
-    position.partition = static_cast<int32_t>(partition);
-    WEIR_TRY(position.offset, whole_of(one, "offset"));
+    WEIR_TRY(position.partition, whole_of<int32_t>(one, "partition"));
+    WEIR_TRY(position.offset, whole_of<int64_t>(one, "offset"));
     WEIR_TRY(position.metadata, text_of(one, "metadata"));
     to.positions.push_back(std::move(position));
   }
   return to;
+}
+
+Result<void> parse_group_list(const JsonValue& from, bool is_share, Manifest& to) {
+  WEIR_TRY(const JsonValue* groups, list_of(from, is_share ? "share_groups" : "groups"));
+  for (const JsonValue& one : groups->items) {
+    WEIR_TRY(BackupGroup group, parse_group(one));
+    group.is_share = is_share;
+    to.groups.push_back(std::move(group));
+  }
+  return {};
 }
 
 std::string group_list_text(const Manifest& manifest, bool is_share) {
@@ -128,14 +137,7 @@ std::string group_list_text(const Manifest& manifest, bool is_share) {
 
 // Backups of earlier releases lack these fields.
 Result<void> parse_optional_group_fields(const JsonValue& from, Manifest& to) {
-  if (from.field("share_groups") != nullptr) {
-    WEIR_TRY(const JsonValue* groups, list_of(from, "share_groups"));
-    for (const JsonValue& one : groups->items) {
-      WEIR_TRY(BackupGroup group, parse_group(one));
-      group.is_share = true;
-      to.groups.push_back(std::move(group));
-    }
-  }
+  if (from.field("share_groups") != nullptr) WEIR_CHECK(parse_group_list(from, true, to));
   if (from.field("group_configs") != nullptr) {
     WEIR_TRY(const JsonValue* groups, list_of(from, "group_configs"));
     for (const JsonValue& one : groups->items) {
@@ -152,15 +154,12 @@ Result<void> parse_optional_group_fields(const JsonValue& from, Manifest& to) {
 Result<BackupSql> parse_sql_section(const JsonValue& from) {
   BackupSql to;
   WEIR_TRY(to.group, text_of(from, "group"));
-  WEIR_TRY(const int64_t objects, whole_of(from, "objects"));
-  WEIR_TRY(const int64_t crc, whole_of(from, "catalog_crc32c", UINT32_MAX));
-  to.objects = static_cast<uint64_t>(objects);
-  to.catalog_crc = static_cast<uint32_t>(crc);
+  WEIR_TRY(to.objects, whole_of<uint64_t>(from, "objects"));
+  WEIR_TRY(to.catalog_crc, whole_of<uint32_t>(from, "catalog_crc32c"));
   WEIR_TRY(const JsonValue* jobs, list_of(from, "jobs"));
   for (const JsonValue& one : jobs->items) {
-    WEIR_TRY(const int64_t job, whole_of(one, "job"));
-    WEIR_TRY(const int64_t bytes, whole_of(one, "bytes"));
-    to.log_bytes[static_cast<uint64_t>(job)] = static_cast<uint64_t>(bytes);
+    WEIR_TRY(const uint64_t job, whole_of<uint64_t>(one, "job"));
+    WEIR_TRY(to.log_bytes[job], whole_of<uint64_t>(one, "bytes"));
   }
   WEIR_TRY(const JsonValue* warnings, list_of(from, "warnings"));
   for (const JsonValue& one : warnings->items) to.warnings.push_back(one.text);
@@ -230,7 +229,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
   auto parsed = codec::parse_json(text);
   if (!parsed) return wrong_manifest(parsed.error().message());
   WEIR_TRY(const std::string format, text_of(*parsed, "format"));
-  WEIR_TRY(const int64_t version, whole_of(*parsed, "version"));
+  WEIR_TRY(const int64_t version, whole_of<int64_t>(*parsed, "version"));
   if (format != kFormat) return wrong_manifest("not a Weir backup");
   if (version != kVersion) return wrong_manifest(fmt::format("unsupported version {} (expected {}); use the Weir version that created the backup", version, kVersion));
   Manifest manifest;
@@ -241,11 +240,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
     WEIR_TRY(BackupTopic topic, parse_topic(one));
     manifest.topics.push_back(std::move(topic));
   }
-  WEIR_TRY(const JsonValue* groups, list_of(*parsed, "groups"));
-  for (const JsonValue& one : groups->items) {
-    WEIR_TRY(BackupGroup group, parse_group(one));
-    manifest.groups.push_back(std::move(group));
-  }
+  WEIR_CHECK(parse_group_list(*parsed, false, manifest));
   WEIR_CHECK(parse_optional_group_fields(*parsed, manifest));
   if (parsed->field("recoveries") != nullptr) {
     WEIR_TRY(const SavedConfigs entries, parse_configs(*parsed, "recoveries", "the recoveries"));
