@@ -21,10 +21,10 @@ Result<void> add_tombstones(const GroupEntry& entry, OffsetsBatch& batch) {
   return {};
 }
 
-GroupPartition::GroupPartition(WriterPlace place, GroupServices services, GroupListener& listener, UnloadPartition unload)
+GroupPartition::GroupPartition(WriterPlace place, GroupServices services, GroupListener& listener)
     : services_(services),
       listener_(listener),
-      unload_(unload),
+      unload_(place.unload),
       index_(place.partition.partition),
       load_(std::make_unique<Load>(Load{.start_time = place.environment.executor.now()})),
       writer_(std::make_shared<PartitionWriter<GroupWrite>>(std::move(place),

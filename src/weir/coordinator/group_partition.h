@@ -64,7 +64,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
  public:
   using Groups = std::map<std::string, std::unique_ptr<GroupEntry>, std::less<>>;
 
-  GroupPartition(WriterPlace place, GroupServices services, GroupListener& listener, UnloadPartition unload);
+  GroupPartition(WriterPlace place, GroupServices services, GroupListener& listener);
 
   void on_record(const record::BatchView& batch, const record::Record& one) override;
   void on_loaded() override;
@@ -130,7 +130,7 @@ class GroupPartition final : public CoordinatorPartition, PartitionWriter<GroupW
 
   GroupServices services_;
   GroupListener& listener_;
-  UnloadPartition unload_;
+  Callback<> unload_;
   const PartitionIndex index_;
   std::unique_ptr<Load> load_;  // null once loaded
   bool is_closed_ = false;

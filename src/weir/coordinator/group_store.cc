@@ -31,8 +31,7 @@ Result<void> check_group_not_reserved(std::string_view group) {
 GroupStore::GroupStore(RuntimeServices runtime_services, GroupServices services, GroupListener& listener)
     : services_(services),
       runtime_(runtime_services, offsets_topic_spec(services.options), [this, events = &listener](WriterPlace place) {
-        const UnloadPartition unload{runtime_, place.partition.partition};
-        return std::make_shared<GroupPartition>(std::move(place), services_, *events, unload);
+        return std::make_shared<GroupPartition>(std::move(place), services_, *events);
       }) {}
 
 Result<GroupPartition*> GroupStore::partition_for(std::string_view group) const {

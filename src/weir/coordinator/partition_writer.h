@@ -17,6 +17,7 @@
 #include <string>
 #include <utility>
 
+#include "weir/base/callback.h"
 #include "weir/replication/partition_manager.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task_group.h"
@@ -36,6 +37,7 @@ struct WriterPlace {
   storage::TopicPartition partition;
   LeaderEpoch epoch;
   Duration commit_timeout;
+  Callback<> unload;  // closes the partition when it can no longer be written (CoordinatorRuntime::unload)
   bool planted_commit_at_once = false;  // tests of the tests: an append is taken for committed
 };
 

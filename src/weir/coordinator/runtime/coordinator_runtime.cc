@@ -211,6 +211,7 @@ void CoordinatorRuntime::begin_load(PartitionIndex index, LeaderEpoch epoch) {
                                      .partition = {topic_.name, index},
                                      .epoch = epoch,
                                      .commit_timeout = topic_.commit_timeout,
+                                     .unload = [this, index] { unload(index); },
                                      .planted_commit_at_once = topic_.planted_commit_at_once});
   entries_.emplace(index, entry);
   tasks_.spawn(&CoordinatorRuntime::load, this, index, entry);

@@ -146,11 +146,4 @@ class CoordinatorRuntime {
   runtime::TaskGroup tasks_;
 };
 
-// The callback with which a partition unloads itself when it can no longer write.
-struct UnloadPartition {
-  CoordinatorRuntime& coordinator_runtime;
-  PartitionIndex partition;
-  void operator()() const { coordinator_runtime.unload(partition); }
-};
-
 }  // namespace weir::coordinator

@@ -8,10 +8,10 @@ constexpr Offset kAllLoaded{INT64_MAX};
 
 }  // namespace
 
-RecordWriter::RecordWriter(WriterPlace place, std::unique_ptr<LossHandler> on_lost)
+RecordWriter::RecordWriter(WriterPlace place)
     : executor_(place.environment.executor),
       commit_timeout_(place.commit_timeout),
-      on_lost_(std::move(on_lost)),
+      unload_(place.unload),
       state_(std::make_shared<State>()),
       writer_(std::make_shared<PartitionWriter<RecordWrite>>(std::move(place), *this)) {
   state_->committed = kAllLoaded;

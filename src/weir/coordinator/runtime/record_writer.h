@@ -19,10 +19,7 @@ struct RecordWrite {};
 
 class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
  public:
-  // `on_lost()` is called when the partition can no longer be written. It must close the writer (CoordinatorRuntime::unload).
-  template <typename Lost>
-  RecordWriter(WriterPlace place, Lost on_lost)
-      : RecordWriter(std::move(place), std::unique_ptr<LossHandler>(std::make_unique<LossHandlerOf<Lost>>(std::move(on_lost)))) {}
+  explicit RecordWriter(WriterPlace place);
   ~RecordWriter();
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
@@ -40,18 +37,6 @@ class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
   void close();
 
  private:
-  struct LossHandler {
-    virtual ~LossHandler() = default;
-    virtual void notify() = 0;
-  };
-  template <typename Lost>
-  struct LossHandlerOf final : LossHandler {
-    explicit LossHandlerOf(Lost lost) : lost(std::move(lost)) {}
-    void notify() override { lost(); }
-    Lost lost;
-  };
-  RecordWriter(WriterPlace place, std::unique_ptr<LossHandler> on_lost);
-
   // Shared with the waiters, which can outlive the writer.
   struct State {
     Offset committed = kNoOffset;
@@ -60,11 +45,11 @@ class RecordWriter final : public PartitionWriter<RecordWrite>::Listener {
   };
   void on_committed(RecordWrite& entry, Offset last) override;
   void on_given_up(RecordWrite& entry) override {}  // each waiter has its own deadline
-  void on_lost() override { on_lost_->notify(); }
+  void on_lost() override { unload_(); }
 
   runtime::Executor& executor_;
   Duration commit_timeout_;
-  std::unique_ptr<LossHandler> on_lost_;
+  Callback<> unload_;
   std::shared_ptr<State> state_;
   std::shared_ptr<PartitionWriter<RecordWrite>> writer_;
 };

@@ -28,12 +28,9 @@ ShareCoordinator::ShareCoordinator(RuntimeServices services, storage::LogManager
       logs_(logs),
       prune_interval_(options.prune_interval),
       tasks_(services.environment.executor),
-      runtime_(services, state_topic(options),
-               [this, updates = options.updates_per_snapshot](WriterPlace at) -> std::shared_ptr<CoordinatorPartition> {
-                 const PartitionIndex index = at.partition.partition;
-                 return std::make_shared<ShareStatePartition>(std::move(at), services_.codecs, updates,
-                                                              UnloadPartition{runtime_, index});
-               }) {}
+      runtime_(services, state_topic(options), [this, updates = options.updates_per_snapshot](WriterPlace at) {
+        return std::make_shared<ShareStatePartition>(std::move(at), services_.codecs, updates);
+      }) {}
 
 void ShareCoordinator::resign() {
   stop_.request_stop();

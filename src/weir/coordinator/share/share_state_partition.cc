@@ -46,15 +46,14 @@ void warn_of_discarded_dead_letters(const Logger& log, const ShareKey& key, cons
 
 std::string ShareKey::text() const { return fmt::format("{}:{}:{}", group, topic, partition); }
 
-ShareStatePartition::ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot,
-                                         UnloadPartition on_lost)
+ShareStatePartition::ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot)
     : clock_(place.environment.clock),
       codecs_(codecs),
       log_(place.environment.log),
       updates_per_snapshot_(updates_per_snapshot),
       name_(place.partition),
       epoch_(place.epoch),
-      writer_(std::move(place), on_lost) {}
+      writer_(std::move(place)) {}
 
 const SavedState* ShareStatePartition::find(const ShareKey& key) const {
   const auto found = entries_.find(key);

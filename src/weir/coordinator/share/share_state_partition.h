@@ -33,8 +33,7 @@ struct ShareKey {
 
 class ShareStatePartition final : public CoordinatorPartition {
  public:
-  // `on_lost` must close the partition (CoordinatorRuntime::unload).
-  ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot, UnloadPartition on_lost);
+  ShareStatePartition(WriterPlace place, codec::Codecs& codecs, int32_t updates_per_snapshot);
 
   // Each mutator returns the offset that must be committed before the response is sent. Errors, besides any from
   // RecordWriter::write():

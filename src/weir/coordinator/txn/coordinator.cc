@@ -32,13 +32,12 @@ Coordinator::Coordinator(RuntimeServices services, Peers& peers, ProducerIds& pr
       options_(options),
       tasks_(services.environment.executor),
       markers_(services.environment, peers, options.planted.marker_delay_max_ms * 1ms),
-      runtime_(services, topic_of(options), [this](WriterPlace where) -> std::shared_ptr<CoordinatorPartition> {
-        const PartitionIndex index = where.partition.partition;
+      runtime_(services, topic_of(options), [this](WriterPlace where) {
         const TxnPartitionServices partition_services{.metadata = services_.metadata,
                                                       .codecs = services_.codecs,
                                                       .markers = markers_,
                                                       .planted_marker_before_prepare = options_.planted.marker_before_prepare};
-        return std::make_shared<TxnPartition>(std::move(where), partition_services, UnloadPartition{runtime_, index});
+        return std::make_shared<TxnPartition>(std::move(where), partition_services);
       }) {
   runtime_.delegate_topic_creation(peers);
 }

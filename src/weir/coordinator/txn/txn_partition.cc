@@ -12,8 +12,8 @@ constexpr rpc::Backoff kMarkerBackoff{.first = 10ms, .max = 1s};
 
 }  // namespace
 
-TxnPartition::TxnPartition(WriterPlace place, TxnPartitionServices services, UnloadPartition on_lost)
-    : place_(place), services_(services), writer_(std::move(place), on_lost) {}
+TxnPartition::TxnPartition(WriterPlace place, TxnPartitionServices services)
+    : place_(place), services_(services), writer_(std::move(place)) {}
 
 void TxnPartition::on_record(const record::BatchView& batch, const record::Record& one) {
   Result<std::optional<TxnRecord>> read = read_record(one);

@@ -31,7 +31,7 @@ struct TxnPartitionServices {
 
 class TxnPartition final : public CoordinatorPartition, public std::enable_shared_from_this<TxnPartition> {
  public:
-  TxnPartition(WriterPlace place, TxnPartitionServices services, UnloadPartition on_lost);
+  TxnPartition(WriterPlace place, TxnPartitionServices services);
 
   void on_record(const record::BatchView& batch, const record::Record& one) override;
   void on_loaded() override;
