@@ -154,7 +154,7 @@ Result<std::vector<ErrorCode>> ConsumerGroups::classic_leave(GroupEntry& entry, 
     codes.push_back(id ? ErrorCode::kNone : id.error().code());
     if (!id) continue;
     const consumer::Member& member = *current.group().member(*id);
-    current.volatile_state().cause = {"left", group::describe_member(member.client_id, member.client_host, member.id)};
+    current.volatile_state().cause = {"left", group::describe_member(member)};
     leaving.insert(*id);
   }
   const consumer::Records records = consumer::remove(

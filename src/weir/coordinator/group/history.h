@@ -24,9 +24,10 @@ struct Cause {
 };
 
 // Returns, for example, "billing-1 at 10.0.0.7 (billing-1-4f2a...)".
-inline std::string describe_member(const std::string& client_id, const std::string& client_host, const std::string& member_id) {
-  const std::string host = client_host.starts_with('/') ? client_host.substr(1) : client_host;
-  return (client_id.empty() ? "a client" : client_id) + (host.empty() ? "" : " at " + host) + " (" + member_id + ")";
+std::string describe_member(const auto& member) {
+  const std::string host = member.client_host.starts_with('/') ? member.client_host.substr(1) : member.client_host;
+  return (member.client_id.empty() ? "a client" : member.client_id) + (host.empty() ? "" : " at " + host) + " (" + member.id +
+         ")";
 }
 
 struct Rebalance {

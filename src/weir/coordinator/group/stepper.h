@@ -61,7 +61,7 @@ class Stepper {
   // Of the rebalance that follows; one that is under way has its cause.
   void because(std::string_view what, const Member& member) {
     if (is_in(Phase::kPreparingRebalance)) return;
-    group_.cause = {std::string(what), describe_member(member.client_id, member.client_host, member.id)};
+    group_.cause = {std::string(what), describe_member(member)};
   }
 
   bool is_accepted(std::string_view member_id) const;

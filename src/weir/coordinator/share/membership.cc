@@ -213,9 +213,7 @@ GroupRecords initialization_records(const GroupState& group, const Partitions& p
   for (const auto& [topic, known] : group.initialized) {
     for (const PartitionIndex partition : known.partitions) all.push_back({topic, partition});
   }
-  std::ranges::sort(all);
-  const auto duplicates = std::ranges::unique(all);
-  all.erase(duplicates.begin(), duplicates.end());
+  modern::sort_unique(all);
   Value value;
   for (auto& row : modern::by_topic<Value::TopicPartitionsInfo>(all)) {
     const metadata::Topic* const topic = image.topic(row.topic_id);

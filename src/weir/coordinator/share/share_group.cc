@@ -9,12 +9,6 @@ bool ShareGroup::is_deleted() const {
          state_.target_epoch == modern::kFirstEpoch && state_.initialized.empty();
 }
 
-Result<void> ShareGroup::apply(const modern::Row& row) {
-  WEIR_TRY(const std::optional<GroupRecord> record, modern::read<GroupRecord>(row));
-  if (record) share::apply(state_, *record);
-  return {};
-}
-
 HeartbeatContext ShareGroup::heartbeat_context(group::Now now) const {
   const metadata::MetadataImage& image = group_context_.image();
   return {image, group_context_.topics_change_offset(), settings_of({image, fixed_, kNoBroker}, state_.id), now};

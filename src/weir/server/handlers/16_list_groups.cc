@@ -43,7 +43,7 @@ Task<protocol::ListGroupsResponse> list_groups(HandlerContext& context, const pr
     if (!passes(request.states_filter, phase) || !passes(request.types_filter, type)) return;
     response.groups.push_back(
         {.group_id = entry.state.id,
-         .protocol_type = modern == nullptr ? entry.state.protocol_type.value_or("") : std::string(modern->protocol_type()),
+         .protocol_type = modern == nullptr ? entry.state.protocol_type.value_or("") : std::string(type),
          .group_state = std::string(phase),
          .group_type = std::string(type)});
   });

@@ -73,9 +73,7 @@ struct Applier {
     member.client_id = value.client_id;
     member.client_host = value.client_host;
     member.topics = value.subscribed_topic_names;
-    std::ranges::sort(member.topics);
-    const auto duplicates = std::ranges::unique(member.topics);
-    member.topics.erase(duplicates.begin(), duplicates.end());
+    modern::sort_unique(member.topics);
     member.pattern = value.subscribed_topic_regex.value_or("");
     member.rebalance_timeout_ms = value.rebalance_timeout_ms;
     member.assignor = value.server_assignor;

@@ -48,9 +48,7 @@ MemberMetadata updated_metadata(const Member& before, const group::Join& event, 
   if (subscription.rack_id && !subscription.rack_id->empty()) member_metadata.rack_id = subscription.rack_id;
   if (event.rebalance_timeout_ms != -1) member_metadata.rebalance_timeout_ms = event.rebalance_timeout_ms;
   member_metadata.topics = subscription.topics;
-  std::ranges::sort(member_metadata.topics);
-  const auto duplicates = std::ranges::unique(member_metadata.topics);
-  member_metadata.topics.erase(duplicates.begin(), duplicates.end());
+  modern::sort_unique(member_metadata.topics);
   member_metadata.pattern.clear();  // classic clients resolve patterns themselves
   member_metadata.client_id = event.client_id;
   member_metadata.client_host = event.client_host;
@@ -58,15 +56,16 @@ MemberMetadata updated_metadata(const Member& before, const group::Join& event, 
   return member_metadata;
 }
 
-Partitions owned_by(const Subscription& subscription, const metadata::MetadataImage& image) {
-  Partitions owned;
-  for (const auto& row : subscription.owned_partitions) {
+// Converts from {topic, partitions} rows. Omits the topics that do not exist.
+Partitions partitions_in(const auto& rows, const metadata::MetadataImage& image) {
+  Partitions partitions;
+  for (const auto& row : rows) {
     const metadata::Topic* topic = image.topic(row.topic);
     if (topic == nullptr) continue;
-    for (const PartitionIndex partition : row.partitions) owned.push_back({topic->id, partition});
+    for (const PartitionIndex partition : row.partitions) partitions.push_back({topic->id, partition});
   }
-  std::ranges::sort(owned);
-  return owned;
+  std::ranges::sort(partitions);
+  return partitions;
 }
 
 Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
@@ -87,15 +86,12 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
   const Result<Subscription> subscription = subscription_of(event.protocols);
   if (!subscription) return fail(ErrorCode::kInconsistentGroupProtocol);
   WEIR_TRY(const Requester requester, classic_requester(group, event, id));
-  if (!requester.replaces.empty()) {
-    replace_static_member(decision.records, group, requester);
-    volatile_state.deadlines.remove(requester.replaces);
-  }
+  if (!requester.replaces.empty()) volatile_state.deadlines.remove(requester.replaces);
   MemberUpdate member_update(group, context, requester);
   WEIR_CHECK(
       member_update.update(updated_metadata(requester.member, event, *subscription), volatile_state.applied_topics_offset));
   member_update.update_target();
-  const Partitions owned = owned_by(*subscription, context.image);
+  const Partitions owned = partitions_in(subscription->owned_partitions, context.image);
   member_update.reconcile_member(&owned);
   decision.reply = {.member_id = id,
                     .generation = member_update.member().assignment.epoch,
@@ -104,12 +100,7 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
   volatile_state.deadlines.cancel(id, DeadlineKind::kJoin);
   volatile_state.deadlines.set(id, DeadlineKind::kHeartbeat, group::after(context.now.mono, event.session_timeout_ms));
   volatile_state.deadlines.set(id, DeadlineKind::kSync, group::after(context.now.mono, event.rebalance_timeout_ms));
-  const Member& member = member_update.member();
-  if (!member_update.cause().empty())
-    volatile_state.cause = {std::string(member_update.cause()),
-                            group::describe_member(member.client_id, member.client_host, member.id)};
-  Records more = std::move(member_update).take_records();
-  std::ranges::move(more, std::back_inserter(decision.records));
+  decision.records = std::move(member_update).finish(volatile_state);
   decision.applied_topics_offset = context.topics_change_offset;
   return decision;
 }
@@ -148,17 +139,10 @@ bool can_proceed(const State& group, const Member& member) {
 
 // Errors: decoding errors such as kMalformedFrame; kUnsupportedVersion if a custom assignor added user data, which would be lost.
 Result<Partitions> assigned(const group::Member& member, const metadata::MetadataImage& image) {
-  Partitions partitions;
-  if (member.assignment.view().empty()) return partitions;
+  if (member.assignment.view().empty()) return Partitions();
   WEIR_TRY(const auto assignment, protocol::decode_growing_value<protocol::ConsumerProtocolAssignment>(member.assignment.view()));
   if (assignment.user_data && !assignment.user_data->view().empty()) return fail(ErrorCode::kUnsupportedVersion);
-  for (const auto& row : assignment.assigned_partitions) {
-    const metadata::Topic* topic = image.topic(row.topic);
-    if (topic == nullptr) continue;
-    for (const PartitionIndex partition : row.partitions) partitions.push_back({topic->id, partition});
-  }
-  std::ranges::sort(partitions);
-  return partitions;
+  return partitions_in(assignment.assigned_partitions, image);
 }
 
 }  // namespace
@@ -188,11 +172,9 @@ group::SyncReply sync(const State& group, VolatileState& volatile_state, const H
   volatile_state.deadlines.cancel(member.id, DeadlineKind::kSync);
   volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat,
                                group::after(context.now.mono, member.classic->session_timeout_ms));
-  Partitions owned;
-  for (const OwnedUnit<TopicPartition>& held : member.assignment.owned) owned.push_back(held.unit);
   return {.protocol_type = event.protocol_type,
           .protocol = event.protocol,
-          .assignment = assignment_for(owned, protocol, context.image)};
+          .assignment = assignment_for(member.assignment.owned_units(), protocol, context.image)};
 }
 
 ErrorCode heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,

@@ -32,12 +32,6 @@ bool ConsumerGroup::is_subscribed_to(std::string_view topic) const {
                              [&](const auto& row) { return std::ranges::binary_search(row.second.topics, topic); });
 }
 
-Result<void> ConsumerGroup::apply(const modern::Row& row) {
-  WEIR_TRY(const std::optional<Record> record, modern::read<Record>(row));
-  if (record) consumer::apply(state_, *record);
-  return {};
-}
-
 void ConsumerGroup::on_loaded(group::Now now) {
   if (group_context_.planted().epoch_forgotten) state_.owners.clear();
   const HeartbeatContext seen = heartbeat_context(now);
@@ -54,8 +48,7 @@ modern::Rows ConsumerGroup::tick(group::Now now) {
   for (const auto& due : modern::expired_members(volatile_state_.deadlines, state_, now.mono)) {
     const Member* const member = state_.member(due.member);
     late.push_back(due.member);
-    volatile_state_.cause = {std::string(removal_reason(due.kind)),
-                             group::describe_member(member->client_id, member->client_host, member->id)};
+    volatile_state_.cause = {std::string(removal_reason(due.kind)), group::describe_member(*member)};
   }
   return modern::write(remove(state_, volatile_state_, heartbeat_context(now), late)).value_or(modern::Rows());
 }

@@ -7,37 +7,25 @@
 
 namespace weir::coordinator::consumer {
 
-class ConsumerGroup final : public modern::ModernGroup {
+class ConsumerGroup final : public modern::GroupOf<modern::Kind::kConsumer, State, VolatileState, Record, apply> {
  public:
-  static constexpr modern::Kind kKind = modern::Kind::kConsumer;
-
   // `group_context` must outlive the group.
-  ConsumerGroup(std::string id, const GroupContext& group_context) : group_context_(group_context) { state_.id = std::move(id); }
+  ConsumerGroup(std::string id, const GroupContext& group_context) : GroupOf(std::move(id)), group_context_(group_context) {}
 
-  modern::Kind kind() const override { return kKind; }
   std::string_view state() const override { return state_of(state_); }
-  std::string_view protocol_type() const override { return "consumer"; }
-  size_t member_count() const override { return state_.members.size(); }
   bool is_subscribed_to(std::string_view topic) const override;
   bool is_deleted() const override;
-  int32_t epoch() const override { return state_.epoch; }
   group::Cause cause() const override { return volatile_state_.cause; }
-  Result<void> apply(const modern::Row& row) override;
   void on_loaded(group::Now now) override;
   modern::Rows tick(group::Now now) override;
-  MonoTime wake_at() const override { return volatile_state_.deadlines.next(); }
   modern::Rows tombstones() const override;
 
-  const State& group() const { return state_; }
   // The assignor that most members request, or the default.
   std::string_view assignor() const;
-  VolatileState& volatile_state() { return volatile_state_; }
   HeartbeatContext heartbeat_context(group::Now now) const { return group_context_.heartbeat_context(state_.id, now); }
 
  private:
   const GroupContext& group_context_;
-  State state_;
-  VolatileState volatile_state_;
 };
 
 }  // namespace weir::coordinator::consumer

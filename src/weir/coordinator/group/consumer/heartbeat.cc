@@ -12,25 +12,6 @@ using modern::DeadlineKind;
 
 constexpr int32_t kMinIntervalMs = 500;
 
-bool owns_nothing_else(const std::optional<Partitions>& owned, const MemberAssignment& assignment) {
-  if (!owned) return false;
-  return std::ranges::all_of(*owned, [&](const TopicPartition& one) {
-    return std::ranges::binary_search(assignment.owned, one, {}, &OwnedUnit<TopicPartition>::unit);
-  });
-}
-
-Result<void> check_epoch(const Member& member, const Heartbeat& event) {
-  const MemberAssignment& assignment = member.assignment;
-  if (event.epoch == modern::kJoinEpoch || event.epoch == assignment.epoch) return {};
-  if (event.epoch == assignment.previous_epoch && event.epoch < assignment.epoch && owns_nothing_else(event.owned, assignment))
-    return {};
-  return fail(
-      ErrorCode::kFencedMemberEpoch,
-      fmt::format("The consumer group member has a {} member epoch ({}) than the one known by the group coordinator ({}). "
-                  "The member must abandon all its partitions and rejoin.",
-                  event.epoch > assignment.epoch ? "greater" : "smaller", event.epoch, assignment.epoch));
-}
-
 std::unexpected<Error> unknown(std::string_view member, const State& group) {
   return fail(ErrorCode::kUnknownMemberId, fmt::format("Member {} is not a member of group {}.", member, group.id));
 }
@@ -62,13 +43,13 @@ Result<Requester> requester_of(const State& group, const Heartbeat& event) {
     } else {
       return replacement_for(*holder, event.member_id);
     }
-    WEIR_CHECK(check_epoch(*holder, event));
+    WEIR_CHECK(modern::check_epoch("consumer", holder->assignment, event.epoch, event.owned));
     return Requester{*holder, ""};
   }
   const Member* known = group.member(event.member_id);
   if (known == nullptr && !joins) return unknown(event.member_id, group);
   if (known == nullptr) return Requester{std::move(fresh), ""};
-  WEIR_CHECK(check_epoch(*known, event));
+  WEIR_CHECK(modern::check_epoch("consumer", known->assignment, event.epoch, event.owned));
   return Requester{*known, ""};
 }
 
@@ -81,20 +62,12 @@ MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
   if (event.pattern) member_metadata.pattern = *event.pattern;
   if (event.topics) {
     member_metadata.topics = *event.topics;
-    std::ranges::sort(member_metadata.topics);
-    const auto duplicates = std::ranges::unique(member_metadata.topics);
-    member_metadata.topics.erase(duplicates.begin(), duplicates.end());
+    modern::sort_unique(member_metadata.topics);
   }
   member_metadata.client_id = event.client_id;
   member_metadata.client_host = event.client_host;
   member_metadata.classic.reset();
   return member_metadata;
-}
-
-Partitions owned_by(const MemberAssignment& assignment) {
-  Partitions owned;
-  for (const OwnedUnit<TopicPartition>& held : assignment.owned) owned.push_back(held.unit);
-  return owned;
 }
 
 Decision reject(const Error& reason) {
@@ -116,7 +89,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
   }
   if (member == nullptr) return unknown(event.member_id, group);
   if (event.epoch != modern::kStaticLeaveEpoch) {
-    volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
+    volatile_state.cause = {"left", group::describe_member(*member)};
     left.records = remove(group, volatile_state, context, {member->id});
     return left;
   }
@@ -152,7 +125,6 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
   }
   WEIR_TRY(const Requester requester, requester_of(group, event));
   Decision decision;
-  if (!requester.replaces.empty()) replace_static_member(decision.records, group, requester);
   MemberUpdate member_update(group, context, requester);
   WEIR_CHECK(member_update.update(updated_metadata(requester.member, event), volatile_state.applied_topics_offset));
   member_update.update_target();
@@ -164,8 +136,8 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
   response.epoch = member.assignment.epoch;
   response.interval_ms = next_interval_ms(group, context, member_update);
   const bool is_full_request = event.rebalance_timeout_ms != -1 && (event.topics || event.pattern) && event.owned;
-  Partitions owned = owned_by(member.assignment);
-  if (event.epoch == modern::kJoinEpoch || is_full_request || owned != owned_by(requester.member.assignment))
+  Partitions owned = member.assignment.owned_units();
+  if (event.epoch == modern::kJoinEpoch || is_full_request || owned != requester.member.assignment.owned_units())
     response.assignment = std::move(owned);
 
   volatile_state.deadlines.set(member.id, DeadlineKind::kHeartbeat, group::after(context.now.mono, config.session_timeout_ms));
@@ -174,11 +146,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
   } else if (member.assignment != requester.member.assignment) {
     volatile_state.deadlines.set(member.id, DeadlineKind::kRevoke, group::after(context.now.mono, member.rebalance_timeout_ms));
   }
-  if (!member_update.cause().empty())
-    volatile_state.cause = {std::string(member_update.cause()),
-                            group::describe_member(member.client_id, member.client_host, member.id)};
-  Records more = std::move(member_update).take_records();
-  std::ranges::move(more, std::back_inserter(decision.records));
+  decision.records = std::move(member_update).finish(volatile_state);
   decision.applied_topics_offset = context.topics_change_offset;
   return decision;
 }
@@ -217,13 +185,11 @@ Records remove(const State& group, VolatileState& volatile_state, const Heartbea
   return records;
 }
 
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,
-                         bool in_transaction) {
-  if (in_transaction && epoch < 0 && member_id.empty()) return {};
+CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch) {
   if (epoch < 0 && group.members.empty()) return {};  // manual assignment or an admin client
   const Member* member = group.member(member_id);
   if (member == nullptr) return {ErrorCode::kUnknownMemberId};
-  if (!member->classic && !has_member_epoch && !in_transaction) return {ErrorCode::kUnsupportedVersion};
+  if (!member->classic && !has_member_epoch) return {ErrorCode::kUnsupportedVersion};
   if (epoch == member->assignment.epoch) return {};
   if (epoch > member->assignment.epoch) return {member->classic ? ErrorCode::kIllegalGeneration : ErrorCode::kStaleMemberEpoch};
   return {ErrorCode::kNone, member};

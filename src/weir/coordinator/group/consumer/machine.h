@@ -57,9 +57,8 @@ struct CommitCheck {
   ErrorCode error = ErrorCode::kNone;
   const Member* member_to_check = nullptr;  // if set, check each partition with may_commit()
 };
-// Validates the member of an offset commit. A transactional commit may omit the member ID.
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch,
-                         bool in_transaction = false);
+// Validates the member of an offset commit.
+CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch);
 ErrorCode may_commit(const Member& member, int32_t epoch, const TopicPartition& partition);
 ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch);
 

@@ -1,7 +1,12 @@
 #include "weir/coordinator/group/consumer/member_update.h"
 
+#include <re2/re2.h>
+
+#include <fmt/format.h>
+
+#include "weir/base/abbreviated_message.h"
 #include "weir/base/name_pattern.h"
-#include "weir/coordinator/group/consumer/patterns.h"
+#include "weir/base/regex_size.h"
 #include "weir/coordinator/group/modern/metadata_hash.h"
 
 namespace weir::coordinator::consumer {
@@ -9,10 +14,24 @@ namespace {
 
 constexpr int64_t kPatternMinIntervalMs = 10'000;  // minimum time between refreshes when topics change
 
-void sort_unique(auto& list) {
-  std::ranges::sort(list);
-  const auto duplicates = std::ranges::unique(list);
-  list.erase(duplicates.begin(), duplicates.end());
+// Returns the sorted names of the visible topics that match `pattern` in full. Patterns use RE2 syntax, as in Kafka, so matching
+// takes time linear in the length of the topic name. Errors: kInvalidRegularExpression.
+Result<std::vector<std::string>> topics_matching(const std::string& pattern, const metadata::MetadataImage& image,
+                                                 const group::TopicVisibility* visibility) {
+  if (is_regex_too_large(pattern)) return fail(ErrorCode::kInvalidRegularExpression, kRegexTooLarge);
+  RE2::Options options;
+  options.set_log_errors(false);
+  const RE2 expression(pattern, options);
+  if (!expression.ok()) {
+    return fail(ErrorCode::kInvalidRegularExpression,
+                abbreviated_message(fmt::format("SubscribedTopicRegex `{}` is not a valid regular expression: {}.", pattern,
+                                                expression.error())));
+  }
+  std::vector<std::string> names;
+  for (const auto& [name, topic] : image.topics_by_name) {
+    if (RE2::FullMatch(name, expression) && (visibility == nullptr || visibility->is_visible(name))) names.push_back(name);
+  }
+  return names;
 }
 
 }  // namespace
@@ -25,13 +44,6 @@ Requester replacement_for(const Member& holder, std::string id) {
   return replacement;
 }
 
-void replace_static_member(Records& records, const State& group, const Requester& replacement) {
-  add_member_tombstones(records, group.id, replacement.replaces);
-  records.push_back(member_metadata_record(group.id, replacement.member));
-  records.push_back(target_record(group.id, replacement.member.id, group.target(replacement.replaces)));
-  records.push_back(assignment_record(group.id, replacement.member.id, replacement.member.assignment));
-}
-
 MemberUpdate::MemberUpdate(const State& group, const HeartbeatContext& context, const Requester& requester)
     : group_(group),
       context_(context),
@@ -41,7 +53,18 @@ MemberUpdate::MemberUpdate(const State& group, const HeartbeatContext& context, 
       patterns_(group.patterns),
       epoch_(group.epoch),
       target_epoch_(group.target_epoch),
-      target_(group.target(current_id())) {}
+      target_(group.target(current_id())) {
+  if (replaces_.empty()) return;
+  add_member_tombstones(records_, group.id, replaces_);
+  records_.push_back(member_metadata_record(group.id, before_));
+  records_.push_back(target_record(group.id, before_.id, target_));
+  records_.push_back(assignment_record(group.id, before_.id, before_.assignment));
+}
+
+Records MemberUpdate::finish(VolatileState& volatile_state) && {
+  if (!cause_.empty()) volatile_state.cause = {std::string(cause_), group::describe_member(after_)};
+  return std::move(records_);
+}
 
 bool MemberUpdate::is_pattern_used_by_others(const std::string& pattern) const {
   return std::ranges::any_of(group_.members,
@@ -146,7 +169,7 @@ std::vector<Uuid> MemberUpdate::topics_of(const MemberMetadata& member) const {
   add(member.topics);
   const auto matched = patterns_.find(member.pattern);
   if (matched != patterns_.end()) add(matched->second.topics);
-  sort_unique(ids);
+  modern::sort_unique(ids);
   return ids;
 }
 

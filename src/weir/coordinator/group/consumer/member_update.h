@@ -17,7 +17,6 @@ struct Requester {
 };
 // Returns a new member that replaces the static member `holder` and inherits its assignment.
 Requester replacement_for(const Member& holder, std::string id);
-void replace_static_member(Records& records, const State& group, const Requester& replacement);
 
 class MemberUpdate {
  public:
@@ -32,11 +31,10 @@ class MemberUpdate {
   void reconcile_member(const Partitions* owned);
 
   const Member& member() const { return after_; }
-  // The reason for the epoch bump; empty if there was none.
-  std::string_view cause() const { return cause_; }
   int32_t epoch() const { return epoch_; }  // the group epoch after the update
   int32_t target_epoch() const { return target_epoch_; }
-  Records take_records() && { return std::move(records_); }
+  // Returns the records, and stores the cause of the epoch bump if there was one.
+  Records finish(VolatileState& volatile_state) &&;
 
  private:
   bool is_other(const Member& member) const { return member.id != after_.id && member.id != replaces_; }
@@ -61,7 +59,7 @@ class MemberUpdate {
   int32_t target_epoch_;
   Partitions target_;
   bool subscription_changed_ = false;
-  std::string_view cause_;
+  std::string_view cause_;  // the reason for the epoch bump; empty if there was none
   Records records_;
 };
 

@@ -22,7 +22,7 @@ namespace weir::coordinator::modern {
 
 enum class Kind : uint8_t { kConsumer, kShare, kStreams };
 
-// The group type as returned by ListGroups.
+// The group type and the protocol type, as returned by ListGroups.
 constexpr std::string_view name_of(Kind kind) {
   switch (kind) {
     case Kind::kConsumer: return "consumer";
@@ -37,8 +37,7 @@ class ModernGroup {
   virtual ~ModernGroup() = default;
 
   virtual Kind kind() const = 0;
-  virtual std::string_view state() const = 0;          // Kafka's state name
-  virtual std::string_view protocol_type() const = 0;  // for ListGroups: "consumer", "share" or "streams"
+  virtual std::string_view state() const = 0;  // Kafka's state name
   virtual size_t member_count() const = 0;
   virtual bool is_subscribed_to(std::string_view topic) const = 0;  // offsets of subscribed topics do not expire
   virtual bool is_deleted() const = 0;
@@ -56,6 +55,33 @@ class ModernGroup {
   virtual MonoTime wake_at() const = 0;
   // Returns the tombstones of all the group's records. The group must be empty.
   virtual Rows tombstones() const = 0;
+};
+
+// The part of ModernGroup that is the same for every group type. `State` derives from Group, and `Volatile` has `deadlines`.
+template <Kind kGroupKind, typename State, typename Volatile, typename Record, void (*kApply)(State&, const Record&)>
+class GroupOf : public ModernGroup {
+ public:
+  static constexpr Kind kKind = kGroupKind;
+
+  explicit GroupOf(std::string id) { state_.id = std::move(id); }
+
+  Kind kind() const final { return kKind; }
+  size_t member_count() const final { return state_.members.size(); }
+  int32_t epoch() const final { return state_.epoch; }
+  MonoTime wake_at() const final { return volatile_state_.deadlines.next(); }
+  Result<void> apply(const Row& row) final {
+    WEIR_TRY(const std::optional<Record> record, read<Record>(row));
+    if (record) kApply(state_, *record);
+    return {};
+  }
+
+  const State& group() const { return state_; }
+  Volatile& volatile_state() { return volatile_state_; }
+  const Volatile& volatile_state() const { return volatile_state_; }
+
+ protected:
+  State state_;
+  Volatile volatile_state_;
 };
 
 // Returns the group type that uses this record type, if any.

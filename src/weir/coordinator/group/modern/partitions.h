@@ -21,6 +21,12 @@ using Partitions = std::vector<TopicPartition>;
 
 inline bool contains(const Partitions& all, const TopicPartition& one) { return std::ranges::binary_search(all, one); }
 
+void sort_unique(auto& list) {
+  std::ranges::sort(list);
+  const auto duplicates = std::ranges::unique(list);
+  list.erase(duplicates.begin(), duplicates.end());
+}
+
 // Converts from the {topic_id, partitions} rows of a message or record.
 template <typename Rows>
 Partitions flatten(const Rows& rows) {
@@ -28,9 +34,7 @@ Partitions flatten(const Rows& rows) {
   for (const auto& row : rows) {
     for (const PartitionIndex partition : row.partitions) all.push_back({row.topic_id, partition});
   }
-  std::ranges::sort(all);
-  const auto duplicates = std::ranges::unique(all);
-  all.erase(duplicates.begin(), duplicates.end());
+  sort_unique(all);
   return all;
 }
 

@@ -12,6 +12,9 @@
 // Invariants: no unit is in `owned` or `revoking` of two members, provided that `is_owned_by_other` covers both lists.
 #pragma once
 
+#include <fmt/format.h>
+
+#include "weir/base/error.h"
 #include "weir/base/function_ref.h"
 #include "weir/coordinator/group/modern/member.h"
 
@@ -39,9 +42,31 @@ struct MemberAssignment {
     }
     return nullptr;
   }
+  std::vector<Unit> owned_units() const {
+    std::vector<Unit> units;
+    for (const OwnedUnit<Unit>& held : owned) units.push_back(held.unit);
+    return units;
+  }
+
   bool is_reconciled_to(int32_t target_epoch) const { return state == MemberState::kStable && epoch == target_epoch; }
   friend bool operator==(const MemberAssignment&, const MemberAssignment&) = default;
 };
+
+// Checks the epoch of a heartbeat that reports these units. Errors: kFencedMemberEpoch.
+template <typename Unit>
+Result<void> check_epoch(std::string_view group_type, const MemberAssignment<Unit>& member, int32_t epoch,
+                         const std::optional<std::vector<Unit>>& reported) {
+  if (epoch == kJoinEpoch || epoch == member.epoch) return {};
+  const auto is_owned = [&](const Unit& one) {
+    return std::ranges::binary_search(member.owned, one, {}, &OwnedUnit<Unit>::unit);
+  };
+  // The response with the new epoch was lost.
+  if (epoch == member.previous_epoch && epoch < member.epoch && reported && std::ranges::all_of(*reported, is_owned)) return {};
+  return fail(ErrorCode::kFencedMemberEpoch,
+              fmt::format("The {} group member has a {} member epoch ({}) than the one known by the group coordinator ({}). "
+                          "The member must abandon all its partitions and rejoin.",
+                          group_type, epoch > member.epoch ? "greater" : "smaller", epoch, member.epoch));
+}
 
 template <typename Unit>
 struct ReconcileInput {

@@ -57,29 +57,21 @@ Result<Rows> write(const std::vector<std::variant<Changes...>>& records) {
 
 namespace detail {
 
-template <typename Record, typename C>
-Result<std::optional<Record>> read_one(const Row& row) {
-  WEIR_TRY(C change, [&]() -> Result<C> {
-    WEIR_TRY(auto key, protocol::decode_key<typename C::Key>(row.key));
-    return C{std::move(key), std::nullopt};
-  }());
+// Decodes the row as the first alternative of `Record`, from `kIndex` on, that has this record type.
+template <typename Record, size_t kIndex = 0>
+Result<std::optional<Record>> read_as(int16_t type, const Row& row) {
+  using C = std::variant_alternative_t<kIndex, Record>;
+  if (type != C::Key::kType) {
+    if constexpr (kIndex + 1 < std::variant_size_v<Record>) return read_as<Record, kIndex + 1>(type, row);
+    return std::nullopt;
+  }
+  C change;
+  WEIR_TRY(change.key, protocol::decode_key<typename C::Key>(row.key));
   if (row.value) {
     WEIR_TRY(change.value, protocol::decode_value<typename C::Value>(*row.value));
   }
   return Record(std::move(change));
 }
-
-template <typename Variant>
-struct Reader;
-template <typename... Changes>
-struct Reader<std::variant<Changes...>> {
-  using Record = std::variant<Changes...>;
-  static Result<std::optional<Record>> read(int16_t type, const Row& row) {
-    Result<std::optional<Record>> result = std::nullopt;
-    (void)((Changes::Key::kType == type && (result = read_one<Record, Changes>(row), true)) || ...);
-    return result;
-  }
-};
 
 }  // namespace detail
 
@@ -87,7 +79,7 @@ struct Reader<std::variant<Changes...>> {
 template <typename Record>
 Result<std::optional<Record>> read(const Row& row) {
   WEIR_TRY(const int16_t type, protocol::leading_number(row.key.view()));
-  return detail::Reader<Record>::read(type, row);
+  return detail::read_as<Record>(type, row);
 }
 
 }  // namespace weir::coordinator::modern

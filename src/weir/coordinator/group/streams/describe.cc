@@ -65,9 +65,7 @@ DescribedMember member_in(const Member& member, const AssignedTasks& target) {
   row.process_id = member.process_id;
   if (member.endpoint) row.user_endpoint = {.host = member.endpoint->host, .port = member.endpoint->port};
   for (const auto& [key, tag] : member.tags) row.client_tags.push_back({key, tag});
-  AssignedTasks owned;
-  for (const OwnedUnit<AssignedTask>& held : member.assignment.owned) owned.push_back(held.unit);
-  row.assignment = tasks_in(owned);
+  row.assignment = tasks_in(member.assignment.owned_units());
   row.target_assignment = tasks_in(target);
   return row;
 }

@@ -27,24 +27,6 @@ std::optional<AssignedTasks> reported(const Request& request) {
   return sorted(std::move(assigned_tasks));
 }
 
-bool owns_nothing_else(const std::optional<AssignedTasks>& owned, const MemberAssignment& assignment) {
-  if (!owned) return false;
-  return std::ranges::all_of(*owned, [&](const AssignedTask& assigned) {
-    return std::ranges::binary_search(assignment.owned, assigned, {}, &OwnedUnit<AssignedTask>::unit);
-  });
-}
-
-Result<void> check_epoch(const Member& member, int32_t epoch, const std::optional<AssignedTasks>& owned) {
-  const MemberAssignment& assignment = member.assignment;
-  if (epoch == modern::kJoinEpoch || epoch == assignment.epoch) return {};
-  // The response with the new epoch was lost.
-  if (epoch == assignment.previous_epoch && epoch < assignment.epoch && owns_nothing_else(owned, assignment)) return {};
-  return fail(ErrorCode::kFencedMemberEpoch,
-              fmt::format("The streams group member has a {} member epoch ({}) than the one known by the group coordinator ({}). "
-                          "The member must abandon all its partitions and rejoin.",
-                          epoch > assignment.epoch ? "greater" : "smaller", epoch, assignment.epoch));
-}
-
 MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
   const Request& request = event.request;
   MemberMetadata member_metadata = static_cast<const MemberMetadata&>(before);
@@ -69,12 +51,6 @@ bool needs_rebalance(const MemberMetadata& before, const MemberMetadata& after) 
   if (!after.instance_id) return before != after;
   return before.process_id != after.process_id || before.topology_epoch != after.topology_epoch ||
          before.rack_id != after.rack_id || before.tags != after.tags;
-}
-
-AssignedTasks owned_by(const MemberAssignment& assignment) {
-  AssignedTasks owned;
-  for (const OwnedUnit<AssignedTask>& held : assignment.owned) owned.push_back(held.unit);
-  return owned;
 }
 
 // Processes one heartbeat: updates the member's metadata, the group epoch and the target assignment, and then reconciles the
@@ -120,6 +96,7 @@ class MemberUpdate {
   }
 
  private:
+  const ConfiguredTopology& configured() const { return *volatile_state_.configured_topology; }
   void add_status(Status status, std::string detail) { status_.push_back({static_cast<int8_t>(status), std::move(detail)}); }
 
   Result<const Topology*> resolve_topology() {
@@ -154,10 +131,10 @@ class MemberUpdate {
   }
 
   Result<void> check_tasks(const AssignedTasks& owned) const {
-    if (!volatile_state_.configured_topology->is_ready()) return {};
+    if (!configured().is_ready()) return {};
     for (const AssignedTask& assigned : owned) {
-      const auto part = volatile_state_.configured_topology->subtopologies.find(assigned.task.subtopology);
-      if (part == volatile_state_.configured_topology->subtopologies.end()) {
+      const auto part = configured().subtopologies.find(assigned.task.subtopology);
+      if (part == configured().subtopologies.end()) {
         return fail(ErrorCode::kInvalidRequest,
                     fmt::format("Subtopology {} does not exist in the topology.", assigned.task.subtopology));
       }
@@ -173,7 +150,7 @@ class MemberUpdate {
   // Keeps only the tasks of the topology, because a state directory can contain others.
   void update_offsets(const std::optional<std::vector<Request::TaskOffset>>& sent, TaskOffsets ReportedOffsets::* kind) {
     if (!sent) return;
-    const auto& parts = volatile_state_.configured_topology->subtopologies;
+    const auto& parts = configured().subtopologies;
     TaskOffsets& offsets = volatile_state_.task_offsets[after_.id].*kind;
     offsets.clear();
     for (const Request::TaskOffset& row : *sent) {
@@ -186,7 +163,7 @@ class MemberUpdate {
   void bump_epoch(bool member_changed, const Topology& topology) {
     EpochFields fields{.epoch = epoch_ + 1,
                        .metadata_hash = volatile_state_.metadata_hash,
-                       .validated_epoch = volatile_state_.configured_topology->is_ready() ? topology.epoch : -1,
+                       .validated_epoch = configured().is_ready() ? topology.epoch : -1,
                        .assignor_options = {{std::string(kStandbysOption), fmt::format("{}", context_.config.standbys)}},
                        .description_epochs = group_.description_epochs};
     if (!context_.config.rack_tags.empty())
@@ -198,7 +175,7 @@ class MemberUpdate {
     volatile_state_.cause = {is_new           ? "joined"
                              : member_changed ? "updated its metadata"
                                               : "detected a change in topics or configuration",
-                             group::describe_member(after_.client_id, after_.client_host, after_.id)};
+                             group::describe_member(after_)};
     ++epoch_;
     records_.push_back(epoch_record(group_.id, fields));
   }
@@ -236,11 +213,10 @@ class MemberUpdate {
   }
 
   void assign_targets(const std::vector<const Member*>& members) {
-    AssignmentSpec spec{.subtopologies = volatile_state_.configured_topology->subtopologies,
-                        .standbys = context_.config.standbys};
+    AssignmentSpec spec{.subtopologies = configured().subtopologies, .standbys = context_.config.standbys};
     for (const Member* member : members) spec.members.push_back(spec_of(*member));
     std::vector<AssignedTasks> targets(members.size());
-    if (volatile_state_.configured_topology->is_ready()) targets = assign(spec);
+    if (configured().is_ready()) targets = assign(spec);
     WEIR_ASSERT(targets.size() == members.size(), targets.size(), members.size());
     for (size_t at = 0; at < members.size(); ++at) {
       const std::string& id = members[at]->id;
@@ -281,8 +257,8 @@ class MemberUpdate {
     response.member_id = after_.id;
     response.member_epoch = after_.assignment.epoch;
     response.heartbeat_interval_ms = context_.config.heartbeat_interval_ms;
-    const AssignedTasks owned = owned_by(after_.assignment);
-    const bool has_changed = owned != owned_by(before_.assignment);
+    const AssignedTasks owned = after_.assignment.owned_units();
+    const bool has_changed = owned != before_.assignment.owned_units();
     // A member with an old epoch or different tasks has missed a response.
     const bool has_missed =
         event_.request.member_epoch != before_.assignment.epoch || (reported != nullptr && *reported != owned);
@@ -295,8 +271,7 @@ class MemberUpdate {
     response.endpoint_information_epoch = volatile_state_.endpoint_epoch;
     if (volatile_state_.endpoint_epoch != event_.request.endpoint_information_epoch)
       response.partitions_by_user_endpoint = endpoints();
-    if (volatile_state_.configured_topology->error)
-      add_status(volatile_state_.configured_topology->error->status, volatile_state_.configured_topology->error->detail);
+    if (configured().error) add_status(configured().error->status, configured().error->detail);
     if (event_.request.shutdown_application && volatile_state_.shutdown_requester.empty())
       volatile_state_.shutdown_requester = after_.id;
     if (!volatile_state_.shutdown_requester.empty()) {
@@ -307,7 +282,7 @@ class MemberUpdate {
     }
     if (event_.version >= 1) add_version_1_fields(response);
     response.status = std::move(status_);
-    decision.missing = volatile_state_.configured_topology->missing;
+    decision.missing = configured().missing;
     decision.records = std::move(records_);
     return decision;
   }
@@ -345,8 +320,8 @@ class MemberUpdate {
   std::vector<Response::TopicPartition> read_by(const Member& member, Role role) const {
     std::map<std::string, std::vector<PartitionIndex>> read;
     for (const OwnedUnit<AssignedTask>& held : member.assignment.owned) {
-      const auto part = volatile_state_.configured_topology->subtopologies.find(held.unit.task.subtopology);
-      if (held.unit.role != role || part == volatile_state_.configured_topology->subtopologies.end()) continue;
+      const auto part = configured().subtopologies.find(held.unit.task.subtopology);
+      if (held.unit.role != role || part == configured().subtopologies.end()) continue;
       for (const std::string& name : part->second.topics) {
         const metadata::Topic* const topic = context_.image.topic(name);
         if (topic != nullptr && held.unit.task.partition.value() < topic->partition_count())
@@ -389,7 +364,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
     left.records.push_back(assignment_record(group.id, member->id, kept));
     return left;
   }
-  volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
+  volatile_state.cause = {"left", group::describe_member(*member)};
   left.records = remove(group, volatile_state, {request.member_id});
   return left;
 }
@@ -403,7 +378,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
                 fmt::format("The streams group has reached its maximum capacity of {} members.", context.config.members_max));
   }
   const std::optional<AssignedTasks> owned = reported(request);
-  if (known != nullptr) WEIR_CHECK(check_epoch(*known, request.member_epoch, owned));
+  if (known != nullptr) WEIR_CHECK(modern::check_epoch("streams", known->assignment, request.member_epoch, owned));
   Member member;
   member.id = request.member_id;
   if (known != nullptr) member = *known;

@@ -15,12 +15,6 @@ bool StreamsGroup::is_subscribed_to(std::string_view topic) const {
   return !state_.members.empty() && state_.topology && find_subtopology(*state_.topology, std::string(topic)) != nullptr;
 }
 
-Result<void> StreamsGroup::apply(const modern::Row& row) {
-  WEIR_TRY(const std::optional<Record> record, modern::read<Record>(row));
-  if (record) streams::apply(state_, *record);
-  return {};
-}
-
 void StreamsGroup::on_loaded(group::Now now) {
   const int64_t session_ms = config_of(group_context_.config_context(), state_.id).session_timeout_ms;
   for (const auto& [id, member] : state_.members) {
@@ -37,7 +31,7 @@ modern::Rows StreamsGroup::tick(group::Now now) {
     late.push_back(due.member);
     const bool session_expired = due.kind == modern::DeadlineKind::kHeartbeat;
     volatile_state_.cause = {session_expired ? "exceeded its session timeout" : "did not revoke its tasks in time",
-                             group::describe_member(member->client_id, member->client_host, member->id)};
+                             group::describe_member(*member)};
   }
   return modern::write(remove(state_, volatile_state_, late)).value_or(modern::Rows());
 }

@@ -7,37 +7,22 @@
 
 namespace weir::coordinator::streams {
 
-class StreamsGroup final : public modern::ModernGroup {
+class StreamsGroup final : public modern::GroupOf<modern::Kind::kStreams, State, VolatileState, Record, apply> {
  public:
-  static constexpr modern::Kind kKind = modern::Kind::kStreams;
-
   // `group_context` must outlive the group.
-  StreamsGroup(std::string id, const consumer::GroupContext& group_context) : group_context_(group_context) {
-    state_.id = std::move(id);
-  }
+  StreamsGroup(std::string id, const consumer::GroupContext& group_context)
+      : GroupOf(std::move(id)), group_context_(group_context) {}
 
-  modern::Kind kind() const override { return kKind; }
   std::string_view state() const override { return state_of(state_); }
-  std::string_view protocol_type() const override { return "streams"; }
-  size_t member_count() const override { return state_.members.size(); }
   bool is_subscribed_to(std::string_view topic) const override;
   bool is_deleted() const override;
-  int32_t epoch() const override { return state_.epoch; }
   group::Cause cause() const override { return volatile_state_.cause; }
-  Result<void> apply(const modern::Row& row) override;
   void on_loaded(group::Now now) override;
   modern::Rows tick(group::Now now) override;
-  MonoTime wake_at() const override { return volatile_state_.deadlines.next(); }
   modern::Rows tombstones() const override;
-
-  const State& group() const { return state_; }
-  VolatileState& volatile_state() { return volatile_state_; }
-  const VolatileState& volatile_state() const { return volatile_state_; }
 
  private:
   const consumer::GroupContext& group_context_;
-  State state_;
-  VolatileState volatile_state_;
 };
 
 }  // namespace weir::coordinator::streams

@@ -1,12 +1,11 @@
 // The tasks of a streams group. A task is one subtopology for one partition number of its source topics.
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "weir/base/ids.h"
+#include "weir/coordinator/group/modern/partitions.h"
 
 namespace weir::coordinator::streams {
 
@@ -44,9 +43,7 @@ void add_tasks(AssignedTasks& assigned_tasks, Role role, const Rows& rows) {
 }
 
 inline AssignedTasks sorted(AssignedTasks assigned_tasks) {
-  std::ranges::sort(assigned_tasks);
-  const auto duplicates = std::ranges::unique(assigned_tasks);
-  assigned_tasks.erase(duplicates.begin(), duplicates.end());
+  modern::sort_unique(assigned_tasks);
   return assigned_tasks;
 }
 
