@@ -3,21 +3,12 @@
 namespace weir::coordinator::share {
 namespace {
 
-// In a compacted log, a member's assignment can precede its metadata.
-GroupMember known_member(const GroupState& group, const std::string& id) {
-  const GroupMember* const known = group.member(id);
-  if (known != nullptr) return *known;
-  GroupMember fresh;
-  fresh.id = id;
-  return fresh;
-}
-
 struct RecordApplier {
   GroupState& group;
 
   void operator()(const MemberRecord& change) const {
     if (!change.value) return group.remove(change.key.member_id);
-    GroupMember member = known_member(group, change.key.member_id);
+    GroupMember member = group.at(change.key.member_id);
     member.rack_id = change.value->rack_id;
     member.client_id = change.value->client_id;
     member.client_host = change.value->client_host;
@@ -42,7 +33,7 @@ struct RecordApplier {
   }
   void operator()(const AssignedRecord& change) const {
     if (!change.value && group.member(change.key.member_id) == nullptr) return;
-    GroupMember member = known_member(group, change.key.member_id);
+    GroupMember member = group.at(change.key.member_id);
     member.epoch = change.value ? change.value->member_epoch : 0;
     member.previous_epoch = change.value ? change.value->previous_member_epoch : -1;
     member.assigned = change.value ? modern::flatten(change.value->assigned_partitions) : modern::Partitions();

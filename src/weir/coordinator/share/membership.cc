@@ -27,11 +27,14 @@ class Draft {
     records_.push_back(std::move(record));
   }
 
-  void bump_epoch() {
+  int64_t metadata_hash() const {
     std::vector<std::string_view> topics;
     for (const auto& [topic, readers] : state_.subscriber_counts) topics.push_back(topic);
-    put(EpochRecord{{.group_id = state_.id},
-                    protocol::ShareGroupMetadataValue{state_.epoch + 1, modern::metadata_hash(topics, context_.image)}});
+    return modern::metadata_hash(topics, context_.image);
+  }
+
+  void bump_epoch() {
+    put(EpochRecord{{.group_id = state_.id}, protocol::ShareGroupMetadataValue{state_.epoch + 1, metadata_hash()}});
   }
 
   void remove_member(const std::string& member) {
@@ -88,10 +91,7 @@ class Draft {
 };
 
 HeartbeatDecision reject_heartbeat(ErrorCode code, std::string reason) {
-  HeartbeatDecision rejected;
-  rejected.response.error = code;
-  rejected.response.error_message = std::move(reason);
-  return rejected;
+  return {.response = {.error = code, .error_message = std::move(reason)}};
 }
 
 GroupMember updated_member(const GroupMember* known, const Heartbeat& event) {
@@ -112,14 +112,6 @@ MemberRecord member_metadata_record(const std::string& group, const GroupMember&
           protocol::ShareGroupMemberMetadataValue{member.rack_id, member.client_id, member.client_host, member.topics}};
 }
 
-HeartbeatDecision leave_group(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
-                              const Heartbeat& event) {
-  HeartbeatDecision left;
-  left.records = remove_members(group, volatile_state, context, {event.member_id});
-  left.response.epoch = modern::kLeaveEpoch;
-  return left;
-}
-
 }  // namespace
 
 HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_state, const HeartbeatContext& context,
@@ -130,7 +122,8 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
     return reject_heartbeat(ErrorCode::kUnknownMemberId,
                             fmt::format("Member {} is not a member of group {}.", event.member_id, group.id));
   }
-  if (event.epoch == modern::kLeaveEpoch) return leave_group(group, volatile_state, context, event);
+  if (event.epoch == modern::kLeaveEpoch)
+    return {remove_members(group, volatile_state, context, {event.member_id}), {.epoch = modern::kLeaveEpoch}};
   if (known == nullptr && std::cmp_greater_equal(group.members.size(), context.settings.members_max)) {
     return reject_heartbeat(
         ErrorCode::kGroupMaxSizeReached,
@@ -157,10 +150,8 @@ HeartbeatDecision heartbeat(const GroupState& group, VolatileState& volatile_sta
   if (must_draft) {
     draft.emplace(group, context);
     if (is_changed) draft->put(member_metadata_record(group.id, member));
-    std::vector<std::string_view> topics;
-    for (const auto& [topic, readers] : draft->state().subscriber_counts) topics.push_back(topic);
     const bool reads_else = known == nullptr || known->topics != member.topics;
-    if (reads_else || (sees_topics && modern::metadata_hash(topics, context.image) != group.metadata_hash)) draft->bump_epoch();
+    if (reads_else || (sees_topics && draft->metadata_hash() != group.metadata_hash)) draft->bump_epoch();
     draft->update_target();
     draft->reconcile_member(event.member_id);
     now = draft->state().member(event.member_id);

@@ -18,12 +18,6 @@ bool is_transient(ErrorCode code) {
          code == ErrorCode::kCoordinatorNotAvailable || code == ErrorCode::kUnavailable || code == ErrorCode::kConnectionClosed;
 }
 
-template <typename Response>
-Result<void> status_of(const Result<Response>& response) {
-  if (!response) return fail(response.error());
-  return {};
-}
-
 }  // namespace
 
 template <typename Request, typename Partition>
@@ -62,12 +56,12 @@ auto Persister::send(ShareKey key, Partition partition, rpc::Patience patience)
 
 Task<Result<SavedState>> Persister::read(ShareKey key, LeaderEpoch leader_epoch, rpc::Patience patience) {
   using Request = protocol::ReadShareGroupStateRequest;
-  const auto response = co_await send<Request>(std::move(key), Request::PartitionData{.leader_epoch = leader_epoch}, patience);
-  if (!response) co_return fail(response.error());
-  co_return SavedState{.state_epoch = response->state_epoch,
+  WEIR_CO_TRY(const auto response,
+              co_await send<Request>(std::move(key), Request::PartitionData{.leader_epoch = leader_epoch}, patience));
+  co_return SavedState{.state_epoch = response.state_epoch,
                        .leader_epoch = leader_epoch,
-                       .start = response->start_offset,
-                       .batches = state_batches_of(response->state_batches)};
+                       .start = response.start_offset,
+                       .batches = state_batches_of(response.state_batches)};
 }
 
 Task<Result<void>> Persister::write(ShareKey key, int32_t state_epoch, LeaderEpoch leader_epoch, StateUpdate update,
@@ -78,37 +72,31 @@ Task<Result<void>> Persister::write(ShareKey key, int32_t state_epoch, LeaderEpo
   partition.leader_epoch = leader_epoch;
   partition.start_offset = update.start;
   partition.delivery_complete_count = update.delivery_complete_count;
-  for (const StateBatch& batch : update.batches) {
-    partition.state_batches.push_back({.first_offset = batch.first,
-                                       .last_offset = batch.last,
-                                       .delivery_state = static_cast<int8_t>(batch.state),
-                                       .delivery_count = batch.deliveries});
-  }
-  const auto response = co_await send<Request>(std::move(key), std::move(partition), patience);
-  co_return status_of(response);
+  put_batches(update.batches, partition.state_batches);
+  WEIR_CO_CHECK(co_await send<Request>(std::move(key), std::move(partition), patience));
+  co_return Result<void>();
 }
 
 Task<Result<void>> Persister::initialize(ShareKey key, int32_t state_epoch, Offset start, rpc::Patience patience) {
   using Request = protocol::InitializeShareGroupStateRequest;
   const Request::PartitionData partition{.state_epoch = state_epoch, .start_offset = start};
-  const auto response = co_await send<Request>(std::move(key), partition, patience);
-  co_return status_of(response);
+  WEIR_CO_CHECK(co_await send<Request>(std::move(key), partition, patience));
+  co_return Result<void>();
 }
 
 Task<Result<void>> Persister::remove(ShareKey key, rpc::Patience patience) {
   using Request = protocol::DeleteShareGroupStateRequest;
-  const auto response = co_await send<Request>(std::move(key), Request::PartitionData{}, patience);
-  co_return status_of(response);
+  WEIR_CO_CHECK(co_await send<Request>(std::move(key), Request::PartitionData{}, patience));
+  co_return Result<void>();
 }
 
 Task<Result<SavedState>> Persister::summary(ShareKey key, rpc::Patience patience) {
   using Request = protocol::ReadShareGroupStateSummaryRequest;
-  const auto response = co_await send<Request>(std::move(key), Request::PartitionData{}, patience);
-  if (!response) co_return fail(response.error());
-  co_return SavedState{.state_epoch = response->state_epoch,
-                       .leader_epoch = response->leader_epoch,
-                       .start = response->start_offset,
-                       .delivery_complete_count = response->delivery_complete_count,
+  WEIR_CO_TRY(const auto response, co_await send<Request>(std::move(key), Request::PartitionData{}, patience));
+  co_return SavedState{.state_epoch = response.state_epoch,
+                       .leader_epoch = response.leader_epoch,
+                       .start = response.start_offset,
+                       .delivery_complete_count = response.delivery_complete_count,
                        .batches = {}};
 }
 

@@ -3,19 +3,6 @@
 #include <algorithm>
 
 namespace weir::coordinator::share {
-namespace {
-
-void add_batch(std::vector<StateBatch>& batches, const StateBatch& batch) {
-  if (batch.last < batch.first) return;
-  const bool is_contiguous = !batches.empty() && batches.back().last.next() == batch.first &&
-                             batches.back().state == batch.state && batches.back().deliveries == batch.deliveries;
-  if (is_contiguous)
-    batches.back().last = batch.last;
-  else
-    batches.push_back(batch);
-}
-
-}  // namespace
 
 void SavedState::apply(const StateUpdate& update) {
   if (update.start != kNoOffset) start = update.start;

@@ -59,10 +59,8 @@ Result<std::shared_ptr<ShareStatePartition>> ShareCoordinator::partition_for(con
 Task<void> ShareCoordinator::prune(ShareCoordinator* self) {
   runtime::Executor& executor = self->services_.environment.executor;
   while (co_await runtime::sleep_until(executor, executor.now() + self->prune_interval_, self->stop_.token())) {
-    std::vector<std::shared_ptr<ShareStatePartition>> state_partitions;
-    for (const std::shared_ptr<CoordinatorPartition>& state_partition : self->runtime_.all_partitions())
-      state_partitions.push_back(std::static_pointer_cast<ShareStatePartition>(state_partition));
-    for (const std::shared_ptr<ShareStatePartition>& state_partition : state_partitions) {
+    for (const std::shared_ptr<CoordinatorPartition>& partition : self->runtime_.all_partitions()) {
+      const auto state_partition = std::static_pointer_cast<ShareStatePartition>(partition);
       if (state_partition->is_open()) co_await self->prune_partition(state_partition);
     }
     (void)co_await self->logs_.save_start_offsets();

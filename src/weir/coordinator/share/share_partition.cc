@@ -28,6 +28,16 @@ RecordState durable_state(RecordState state) {
 
 }  // namespace
 
+void add_batch(std::vector<StateBatch>& batches, const StateBatch& batch) {
+  if (batch.last < batch.first) return;
+  const bool is_contiguous = !batches.empty() && batches.back().last.next() == batch.first &&
+                             batches.back().state == batch.state && batches.back().deliveries == batch.deliveries;
+  if (is_contiguous)
+    batches.back().last = batch.last;
+  else
+    batches.push_back(batch);
+}
+
 struct SharePartition::Acquisition {
   const AcquireParams& acquire_params;
   const Limits& limits;
@@ -379,13 +389,7 @@ StateUpdate SharePartition::begin_state_write() {
     }
     if (is_completed(after)) update.delivery_complete_count += static_cast<int32_t>(records_in(first, run.last));
     if (!must_save_all_ && run.save != number) continue;
-    const RecordState state = durable_state(after);
-    const bool is_contiguous = !update.batches.empty() && update.batches.back().last.next() == first &&
-                               update.batches.back().state == state && update.batches.back().deliveries == run.deliveries;
-    if (is_contiguous)
-      update.batches.back().last = run.last;
-    else
-      update.batches.push_back({first, run.last, state, run.deliveries});
+    add_batch(update.batches, {first, run.last, durable_state(after), run.deliveries});
   }
   return update;
 }

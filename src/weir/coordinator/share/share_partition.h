@@ -72,6 +72,20 @@ std::vector<StateBatch> state_batches_of(const Rows& rows) {
   return batches;
 }
 
+template <typename Rows>
+void put_batches(const std::vector<StateBatch>& batches, Rows& rows) {
+  rows.reserve(batches.size());
+  for (const StateBatch& batch : batches) {
+    rows.push_back({.first_offset = batch.first,
+                    .last_offset = batch.last,
+                    .delivery_state = static_cast<int8_t>(batch.state),
+                    .delivery_count = batch.deliveries});
+  }
+}
+
+// Appends `batch`, or extends the last batch if it continues that one. Ignores an empty batch.
+void add_batch(std::vector<StateBatch>& batches, const StateBatch& batch);
+
 // One state write: the start offset and the changes after it.
 struct StateUpdate {
   Offset start;

@@ -14,17 +14,6 @@ constexpr int16_t kStateValueVersion = 0;
 // Old snapshots are rewritten when more than this many records, plus four per state, are retained.
 constexpr int64_t kObsoleteRecordsMax = 1'000;
 
-template <typename Rows>
-void put_batches(const std::vector<StateBatch>& batches, Rows& rows) {
-  rows.reserve(batches.size());
-  for (const StateBatch& batch : batches) {
-    rows.push_back({.first_offset = batch.first,
-                    .last_offset = batch.last,
-                    .delivery_state = static_cast<int8_t>(batch.state),
-                    .delivery_count = batch.deliveries});
-  }
-}
-
 template <typename Key>
 ShareKey share_key_of(const Key& key) {
   return {key.group_id, key.topic_id, key.partition};

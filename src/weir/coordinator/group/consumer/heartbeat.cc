@@ -70,12 +70,7 @@ MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
   return member_metadata;
 }
 
-Decision reject(const Error& reason) {
-  Decision rejected;
-  rejected.response.error = reason.code();
-  rejected.response.error_message = reason.message();
-  return rejected;
-}
+Decision reject(const Error& reason) { return {.response = {.error = reason.code(), .error_message = reason.message()}}; }
 
 Result<Decision> leave(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
                        const Heartbeat& event) {
