@@ -1,13 +1,14 @@
 #include "weir/metadata/client_metrics.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 #include <re2/re2.h>
 
 #include "weir/base/abbreviated_message.h"
+#include "weir/base/parse_prefix.h"
 #include "weir/base/regex_size.h"
+#include "weir/base/split.h"
 #include "weir/base/text.h"
 
 namespace weir::metadata {
@@ -16,14 +17,7 @@ namespace {
 constexpr int64_t kMatchMemoryMax = int64_t{1} << 20;
 
 // Removes and returns the first item of a comma-separated list.
-std::string_view next_item(std::string_view& rest) {
-  const size_t comma = rest.find(',');
-  const std::string_view item = trim(rest.substr(0, comma), " ");
-  rest = comma == std::string_view::npos ? std::string_view() : rest.substr(comma + 1);
-  return item;
-}
-
-const std::string* setting(const ConfigMap& map, std::string_view name) { return map.find(name); }
+std::string_view next_item(std::string_view& rest) { return trim(take_part(rest, ','), " "); }
 
 }  // namespace
 
@@ -67,16 +61,14 @@ std::vector<MetricsSubscription> metrics_subscriptions(const MetadataImage& imag
   for (auto at = image.configs.lower_bound(ConfigResource{ConfigResourceType::kClientMetrics, ""});
        at != image.configs.end() && at->key.type == ConfigResourceType::kClientMetrics; ++at) {
     MetricsSubscription one{.name = at->key.name, .interval_ms = kMetricsIntervalDefaultMs};
-    if (const std::string* metrics = setting(at->value, "metrics")) {
+    if (const std::string* metrics = at->value.find("metrics")) {
       for (std::string_view rest = *metrics; !rest.empty();) {
         if (const std::string_view prefix = next_item(rest); !prefix.empty()) one.metrics.emplace_back(prefix);
       }
     }
-    if (const std::string* interval = setting(at->value, "interval.ms")) {
-      const std::string_view digits = trim(trim(*interval), "+");
-      std::from_chars(digits.data(), digits.data() + digits.size(), one.interval_ms);
-    }
-    const std::string* const match = setting(at->value, "match");
+    if (const std::string* interval = at->value.find("interval.ms"))
+      one.interval_ms = parse_prefix(trim(trim(*interval), "+"), one.interval_ms);
+    const std::string* const match = at->value.find("match");
     Result<MetricsMatch> parsed = MetricsMatch::parse(match == nullptr ? "" : *match);
     if (!parsed) continue;  // a Kafka controller accepted Java-only syntax
     one.match = std::move(*parsed);

@@ -91,9 +91,12 @@ Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
     leadership->cluster.activate(self->restarted_broker_);
     leadership->is_activated = true;
     self->tasks_.spawn(&Controller::fence_expired_brokers, leadership);
-    self->tasks_.spawn(&Controller::run_election_timer, self, leadership);
-    self->tasks_.spawn(&Controller::replicate_internal_topics, self, leadership);
-    if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(&Controller::expire_tokens, self, leadership);
+    const auto run = [](Controller* owner, LeadershipPtr current, decltype(&run_token_expiry) task) -> Task<void> {
+      co_await task(owner->environment_, current->writes, owner->changes_, current->ended.token());
+    };
+    self->tasks_.spawn(run, self, leadership, &run_periodic_elections);
+    self->tasks_.spawn(run, self, leadership, &run_internal_replication);
+    if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(run, self, leadership, &run_token_expiry);
   } else if (!leadership->writes.failure()) {
     leadership->writes.close(activated.error());
     self->environment_.log.error("this node leads the metadata quorum but cannot activate the controller: {}",
@@ -104,18 +107,6 @@ Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
 
 Task<void> Controller::fence_expired_brokers(LeadershipPtr leadership) {
   co_await leadership->cluster.fence_expired_brokers(leadership->ended.token());
-}
-
-Task<void> Controller::run_election_timer(Controller* self, LeadershipPtr leadership) {
-  co_await run_periodic_elections(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
-}
-
-Task<void> Controller::replicate_internal_topics(Controller* self, LeadershipPtr leadership) {
-  co_await run_internal_replication(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
-}
-
-Task<void> Controller::expire_tokens(Controller* self, LeadershipPtr leadership) {
-  co_await run_token_expiry(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
 }
 
 void Controller::on_connection_closed(BrokerId broker) {

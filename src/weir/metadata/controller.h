@@ -82,9 +82,6 @@ class Controller {
   // Background tasks that run during one leader epoch. Each holds a reference that keeps the Leadership alive.
   static runtime::Task<void> activate(Controller* self, LeadershipPtr leadership);
   static runtime::Task<void> fence_expired_brokers(LeadershipPtr leadership);
-  static runtime::Task<void> run_election_timer(Controller* self, LeadershipPtr leadership);
-  static runtime::Task<void> replicate_internal_topics(Controller* self, LeadershipPtr leadership);
-  static runtime::Task<void> expire_tokens(Controller* self, LeadershipPtr leadership);
 
   // Returns the error with which a new request must be rejected, or nullopt if it can be accepted.
   std::optional<Error> admission_error() const;

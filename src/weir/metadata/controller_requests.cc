@@ -19,15 +19,6 @@
 namespace weir::metadata {
 namespace {
 
-template <typename Response>
-Result<Decision<Response>> as_result(Decision<Response> decision) {
-  return decision;
-}
-template <typename Response>
-Result<Decision<Response>> as_result(Result<Decision<Response>> decision) {
-  return decision;
-}
-
 // Stores the decision's response, or its error, in the caller's response.
 template <typename Request>
 Result<ControllerResult> store_response(Result<Decision<typename Request::Response>> decision, void* result) {
@@ -46,7 +37,7 @@ Result<ControllerResult> store_response(Result<Decision<typename Request::Respon
 
 template <typename Request, auto kFunction>
 Result<ControllerResult> by_image(DecisionInputs& inputs, const void* request, void* result) {
-  return store_response<Request>(as_result(kFunction(inputs.context, *static_cast<const Request*>(request))), result);
+  return store_response<Request>(kFunction(inputs.context, *static_cast<const Request*>(request)), result);
 }
 
 // For requests that also depend on the broker sessions.

@@ -119,7 +119,7 @@ struct Acl {
   std::string host;
   int8_t operation = 0;
   int8_t permission_type = 0;
-  friend bool operator==(const Acl&, const Acl&) = default;
+  friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 
 struct ScramKey {

@@ -1,7 +1,6 @@
 #include "weir/metadata/controller/acls.h"
 
 #include <set>
-#include <tuple>
 
 #include <fmt/format.h>
 
@@ -45,38 +44,27 @@ Result<void> check_acl(const MetadataImage& image, const AclCreation& creation) 
   return check_acl_host(image, creation.host);
 }
 
-auto key_of(const Acl& acl) {
-  return std::tie(acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host, acl.operation,
-                  acl.permission_type);
-}
-
-struct AclOrder {
-  bool operator()(const Acl& a, const Acl& b) const { return key_of(a) < key_of(b); }
-};
-
 Acl acl_of(const AclCreation& creation) {
   return {creation.resource_type, creation.resource_name, creation.resource_pattern_type, creation.principal,
           creation.host,          creation.operation,     creation.permission_type};
 }
 
-protocol::AccessControlEntryRecord acl_record(Uuid id, const Acl& acl) {
-  protocol::AccessControlEntryRecord record;
-  record.id = id;
-  record.resource_type = acl.resource_type;
-  record.resource_name = acl.resource_name;
-  record.pattern_type = acl.pattern_type;
-  record.principal = acl.principal;
-  record.host = acl.host;
-  record.operation = acl.operation;
-  record.permission_type = acl.permission_type;
-  return record;
+// Sets the fields of a record or of a row of a response.
+void set_acl_fields(auto& to, const Acl& acl) {
+  to.resource_type = acl.resource_type;
+  to.resource_name = acl.resource_name;
+  to.pattern_type = acl.pattern_type;
+  to.principal = acl.principal;
+  to.host = acl.host;
+  to.operation = acl.operation;
+  to.permission_type = acl.permission_type;
 }
 
 }  // namespace
 
 Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& context, const protocol::CreateAclsRequest& request) {
   Decision<protocol::CreateAclsResponse> decision;
-  std::set<Acl, AclOrder> known;
+  std::set<Acl> known;
   for (const auto& [id, acl] : context.image.acls) known.insert(acl);
   for (const AclCreation& creation : request.creations) {
     auto& result = decision.response.results.emplace_back();
@@ -84,7 +72,9 @@ Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& cont
     if (const Result<void> sound = check_acl(context.image, creation); !sound) {
       set_error(result, sound.error());
     } else if (Acl acl = acl_of(creation); known.insert(acl).second) {
-      decision.records.emplace_back(acl_record(context.random.uuid(), acl));
+      protocol::AccessControlEntryRecord record{.id = context.random.uuid()};
+      set_acl_fields(record, acl);
+      decision.records.emplace_back(std::move(record));
     }
   }
   return decision;
@@ -105,8 +95,7 @@ Decision<protocol::DeleteAclsResponse> delete_acls(const ControllerContext& cont
       if (!filter->matches(acl)) continue;
       auto& gone = result.matching_acls.emplace_back();
       gone.error_message.reset();
-      std::tie(gone.resource_type, gone.resource_name, gone.pattern_type, gone.principal, gone.host, gone.operation,
-               gone.permission_type) = key_of(acl);
+      set_acl_fields(gone, acl);
       if (removed.insert(id).second) decision.records.emplace_back(protocol::RemoveAccessControlEntryRecord{.id = id});
     }
   }

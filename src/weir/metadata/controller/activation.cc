@@ -21,10 +21,8 @@ using runtime::Task;
 
 // A controller that failed inside a transaction cannot complete it. This runs before there is a pending image.
 Task<Result<void>> abort_open_transaction(const ActivationContext& activation) {
-  protocol::AbortTransactionRecord abort;
-  abort.reason = "the controller stopped before the transaction ended";
-  std::vector<MetadataRecord> records;
-  records.emplace_back(std::move(abort));
+  const std::vector<MetadataRecord> records{
+      protocol::AbortTransactionRecord{.reason = "the controller stopped before the transaction ended"}};
   WEIR_CO_TRY(std::vector<Bytes> values, encode_records(records, kMetadataVersion));
   WEIR_CO_CHECK(co_await activation.quorum.append(std::move(values)));
   WEIR_ASSERT(!activation.images.in_transaction());

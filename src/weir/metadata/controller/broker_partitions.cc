@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
+#include "weir/base/is_among.h"
 #include "weir/metadata/controller/partition_change.h"
 
 namespace weir::metadata {
 namespace {
-
-bool is_listed(const std::vector<BrokerId>& brokers, BrokerId id) { return std::ranges::find(brokers, id) != brokers.end(); }
 
 // `update` returns the change for a partition, or nullopt to skip it.
 template <typename UpdateOf>
@@ -37,11 +36,7 @@ PartitionUpdate isr_without(const Partition& partition, BrokerId broker) {
 
 // `fenced` is 1 to fence and -1 to unfence, as in the record.
 protocol::BrokerRegistrationChangeRecord state_change(const Broker& broker, int8_t fenced) {
-  protocol::BrokerRegistrationChangeRecord change;
-  change.broker_id = broker.id;
-  change.broker_epoch = broker.epoch;
-  change.fenced = fenced;
-  return change;
+  return {.broker_id = broker.id, .broker_epoch = broker.epoch, .fenced = fenced};
 }
 
 // Bumps the leader epoch of the broker's single-replica partitions. Records acknowledged in the current epoch may be lost, and a
@@ -51,11 +46,7 @@ void bump_single_replica_epochs(Draft& draft, BrokerId broker) {
   for (const auto& [id, topic] : topics) {
     for (const auto& [index, partition] : topic->partitions) {
       if (partition->leader != broker || partition->replicas.size() > 1) continue;
-      protocol::PartitionChangeRecord change;
-      change.partition_id = index;
-      change.topic_id = id;
-      change.leader = broker;
-      draft.add(std::move(change));
+      draft.add(protocol::PartitionChangeRecord{.partition_id = index, .topic_id = id, .leader = broker});
     }
   }
 }
@@ -70,8 +61,8 @@ void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason,
   if (reason == RemovalReason::kUncleanRestart && !leaves_single) bump_single_replica_epochs(draft, broker);
   change_where(draft, broker, kNoBroker, [&](Uuid topic, const Partition& partition) -> std::optional<PartitionUpdate> {
     const bool unclean = reason == RemovalReason::kUncleanRestart && elr_enabled && !intact_topics.contains(topic);
-    const bool counts = partition.leader == broker || is_listed(partition.isr, broker);
-    if (!counts && !(unclean && is_listed(partition.elr, broker))) return std::nullopt;
+    const bool counts = partition.leader == broker || is_among(partition.isr, broker);
+    if (!counts && !(unclean && is_among(partition.elr, broker))) return std::nullopt;
     if (partition.replicas.size() == 1 && !leaves_single) return std::nullopt;
     PartitionUpdate update = isr_without(partition, broker);
     if (unclean) update.unclean_restart = broker;
@@ -84,7 +75,7 @@ void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uu
     const auto at = std::ranges::find(partition.replicas, broker);
     if (at == partition.replicas.end()) return std::nullopt;
     const Uuid directory = partition.directories.at(static_cast<size_t>(at - partition.replicas.begin()));
-    if (std::ranges::find(directories, directory) == directories.end()) return std::nullopt;
+    if (!is_among(directories, directory)) return std::nullopt;
     return isr_without(partition, broker);
   });
 }
@@ -97,7 +88,7 @@ void remove_full_replicas(Draft& draft, BrokerId broker, const MetadataImage* ch
     if (has_same_rules && checked->topic(id) == topic.get()) continue;
     std::optional<PartitionRules> known;
     for (const auto& [index, partition] : topic->partitions) {
-      if (partition->isr.size() < 2 || !is_listed(partition->isr, broker)) continue;
+      if (partition->isr.size() < 2 || !is_among(partition->isr, broker)) continue;
       const PartitionRules& rules = known ? *known : known.emplace(partition_rules(draft.context(), *topic));
       const auto has_space = [&](BrokerId other) {
         return !rules.is_full(*partition, other) && rules.is_acceptable_leader(*partition, other);
@@ -128,7 +119,7 @@ void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker) {
 
 void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
   change_where(draft, kNoBroker, unfencing, [&](Uuid /*topic*/, const Partition& partition) -> std::optional<PartitionUpdate> {
-    if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_listed(partition.replicas, unfencing)))
+    if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_among(partition.replicas, unfencing)))
       return std::nullopt;
     return PartitionUpdate();
   });

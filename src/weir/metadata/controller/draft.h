@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/base/assert.h"
 #include "weir/metadata/controller/decision.h"
 #include "weir/metadata/delta.h"
 
@@ -25,7 +26,11 @@ class Draft {
   Offset next_offset() const { return Offset(context_.next_offset.value() + static_cast<int64_t>(records_.size())); }
 
   // Adds a record, which must be applicable to image().
-  void add(MetadataRecord record);
+  void add(MetadataRecord record) {
+    const Result<void> applied = delta_.apply(record, next_offset());
+    WEIR_ASSERT(applied.has_value(), applied.error().message());
+    records_.push_back(std::move(record));
+  }
   size_t size() const { return records_.size(); }
   std::vector<MetadataRecord> take() && { return std::move(records_); }
 

@@ -42,10 +42,7 @@ class BrokerSessions::Heartbeat {
   const Broker& broker() const { return *draft_.image().broker(request_.broker_id); }
 
   protocol::BrokerRegistrationChangeRecord change() const {
-    protocol::BrokerRegistrationChangeRecord record;
-    record.broker_id = request_.broker_id;
-    record.broker_epoch = request_.broker_epoch;
-    return record;
+    return {.broker_id = request_.broker_id, .broker_epoch = request_.broker_epoch};
   }
 
   void update_directories() {

@@ -34,10 +34,7 @@ Result<MetadataRecord> removal_record(const MetadataImage& image, const Removal&
   if (!image.scram.contains(ScramKey{removal.mechanism, removal.name})) {
     return fail(ErrorCode::kResourceNotFound, "Attempt to delete a user credential that does not exist");
   }
-  protocol::RemoveUserScramCredentialRecord record;
-  record.name = removal.name;
-  record.mechanism = removal.mechanism;
-  return MetadataRecord(std::move(record));
+  return MetadataRecord(protocol::RemoveUserScramCredentialRecord{.name = removal.name, .mechanism = removal.mechanism});
 }
 
 bool has_other_password(const MetadataImage& image, const Removal& removal) {

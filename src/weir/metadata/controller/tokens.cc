@@ -28,11 +28,7 @@ MetadataRecord record_of(const std::string& id, const DelegationToken& token) {
   return MetadataRecord(std::move(record));
 }
 
-MetadataRecord removal_of(const std::string& id) {
-  protocol::RemoveDelegationTokenRecord record;
-  record.token_id = id;
-  return MetadataRecord(std::move(record));
-}
+MetadataRecord removal_of(const std::string& id) { return protocol::RemoveDelegationTokenRecord{.token_id = id}; }
 
 bool has_expired(const DelegationToken& token, TimestampMs now) { return token.max_ms < now || token.expiry_ms < now; }
 
@@ -67,9 +63,7 @@ Decision<Response> with_expiry(const Result<TimestampMs>& end, std::vector<Metad
 template <typename Response>
 Decision<Response> set_expiry(KnownToken known, TimestampMs end) {
   known.token.expiry_ms = std::min(known.token.max_ms, end);
-  std::vector<MetadataRecord> records;
-  records.push_back(record_of(known.id, known.token));
-  return with_expiry<Response>(known.token.expiry_ms, std::move(records));
+  return with_expiry<Response>(known.token.expiry_ms, {record_of(known.id, known.token)});
 }
 
 }  // namespace
@@ -135,11 +129,7 @@ Decision<protocol::ExpireDelegationTokenResponse> expire_delegation_token(const 
   using Response = protocol::ExpireDelegationTokenResponse;
   Result<KnownToken> known = find_token(context, caller, request.hmac.view());
   if (!known) return with_expiry<Response>(fail(known.error()));
-  if (request.expiry_time_period_ms < 0) {
-    std::vector<MetadataRecord> records;
-    records.push_back(removal_of(known->id));
-    return with_expiry<Response>(context.wall_ms, std::move(records));
-  }
+  if (request.expiry_time_period_ms < 0) return with_expiry<Response>(context.wall_ms, {removal_of(known->id)});
   if (has_expired(known->token, context.wall_ms)) return with_expiry<Response>(fail(ErrorCode::kDelegationTokenExpired));
   return set_expiry<Response>(std::move(*known), later(context.wall_ms, request.expiry_time_period_ms));
 }
