@@ -1,7 +1,5 @@
 #include "weir/metadata/reserved_keys.h"
 
-#include "weir/metadata/console_state.h"
-#include "weir/metadata/revoked_logins.h"
 #include "weir/protocol/weir/balance_state.h"
 #include "weir/protocol/weir/mirror_state.h"
 #include "weir/protocol/weir/recovery_state.h"

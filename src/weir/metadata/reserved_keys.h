@@ -5,6 +5,14 @@
 
 namespace weir::metadata {
 
+// Revoked HTTP logins are stored in the metadata log as cluster-wide broker configurations, one per login. These names are not
+// defined broker options, and Apache Kafka nodes store them without interpreting them. See docs/formats/metadata-log.md.
+// The configuration name is this prefix followed by the login's name. The value is the time at which the login would have
+// expired, in milliseconds.
+inline constexpr std::string_view kRevokedLoginPrefix = "weir.ended.login.";
+// The console's shared state is stored in the same way. See docs/formats/console-state.md.
+inline constexpr std::string_view kConsoleStatePrefix = "weir.console.state.";
+
 // The defaults apply to a key that is not reserved.
 struct KeyRules {
   bool is_known = false;                // passes check_dynamic_key(); no request can set any other reserved key

@@ -1,6 +1,6 @@
 #include "weir/node/http/metadata_state.h"
 
-#include "weir/metadata/console_state.h"
+#include "weir/metadata/reserved_keys.h"
 #include "weir/protocol/incremental_alter_configs.h"
 
 namespace weir::node {

@@ -2,7 +2,7 @@
 
 #include "weir/base/parse_prefix.h"
 #include "weir/console/login/ticket.h"
-#include "weir/metadata/revoked_logins.h"
+#include "weir/metadata/reserved_keys.h"
 
 namespace weir::node {
 

@@ -5,7 +5,7 @@
 //
 // Shard: runs on the broker shard.
 //
-// Format: see metadata/revoked_logins.h.
+// Format: see metadata/reserved_keys.h.
 //
 // Invariants: at most kEntriesMax entries are stored, and at most kPerUserMax per user. Beyond that, a user must change the
 // password to end sessions on all nodes.

@@ -5,7 +5,7 @@
 #include "weir/codec/json.h"
 #include "weir/console/login/ticket.h"
 #include "weir/http/fetch.h"
-#include "weir/metadata/revoked_logins.h"
+#include "weir/metadata/reserved_keys.h"
 #include "weir/node/broker_fixture_test.h"
 #include "weir/node/http/shared_logouts.h"
 #include "weir/protocol/alter_configs.h"
