@@ -54,8 +54,7 @@ void Election::record_own_vote() {
 }
 
 size_t Election::count_votes(decltype(Ballot::vote) vote) const {
-  return static_cast<size_t>(
-      std::count_if(ballots_.begin(), ballots_.end(), [&](const Ballot& one) { return one.vote == vote; }));
+  return static_cast<size_t>(std::ranges::count(ballots_, vote, &Ballot::vote));
 }
 
 Election::Outcome Election::outcome() const {

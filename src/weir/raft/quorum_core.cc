@@ -145,8 +145,7 @@ void Core::on_request(RequestId request, const EndEpochRequest& message) {
   state_.leader_resigned = true;
   if (role_ != Role::kFollower) return;
   // The preferred successor starts an election immediately, and the others at staggered times.
-  const auto place =
-      std::find(message.successors.begin(), message.successors.end(), state_.options.self.id) - message.successors.begin();
+  const auto place = std::ranges::find(message.successors, state_.options.self.id) - message.successors.begin();
   become_unattached(state_.options.election_jitter_max / 4 * std::min<int64_t>(place, 4));
 }
 

@@ -5,18 +5,13 @@
 namespace weir::raft {
 
 const ReplicaProgress* ReplicaTable::find(const ReplicaKey& replica) const {
-  const auto found =
-      std::find_if(replicas_.begin(), replicas_.end(), [&](const ReplicaProgress& one) { return one.replica.matches(replica); });
+  const auto found = std::ranges::find_if(replicas_, [&](const ReplicaProgress& one) { return one.replica.matches(replica); });
   return found == replicas_.end() ? nullptr : &*found;
 }
 
 ReplicaProgress& ReplicaTable::get_or_create(const ReplicaKey& replica) {
   if (const ReplicaProgress* known = find(replica)) return replicas_[static_cast<size_t>(known - replicas_.data())];
-  if (replicas_.size() >= kReplicasMax) {
-    replicas_.erase(std::min_element(replicas_.begin(), replicas_.end(), [](const ReplicaProgress& a, const ReplicaProgress& b) {
-      return a.last_fetch < b.last_fetch;
-    }));
-  }
+  if (replicas_.size() >= kReplicasMax) replicas_.erase(std::ranges::min_element(replicas_, {}, &ReplicaProgress::last_fetch));
   replicas_.push_back({.replica = replica});
   return replicas_.back();
 }

@@ -71,9 +71,7 @@ Task<Result<CoreResponse>> Replica::submit(Request message, runtime::StopToken s
     const Result<void> woken = co_await mine.waiter.wait(environment_.executor, deadline, stop);
     if (woken || mine.response) continue;
     if (woken.error().code() != ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kUnavailable, "the request was canceled");
-    CoreResponse late;
-    late.error = ErrorCode::kRequestTimedOut;
-    co_return late;
+    co_return CoreResponse{.error = ErrorCode::kRequestTimedOut};
   }
   co_return std::move(*mine.response);
 }

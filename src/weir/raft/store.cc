@@ -206,8 +206,7 @@ Task<Result<void>> Store::apply_retention(Offset committed) {
 }
 
 std::optional<SnapshotsChanged> Store::snapshots_from(Offset from) const {
-  const auto oldest =
-      std::find_if(snapshots_.begin(), snapshots_.end(), [&](const SnapshotFile& one) { return one.id.end >= from; });
+  const auto oldest = std::ranges::find_if(snapshots_, [&](const SnapshotFile& one) { return one.id.end >= from; });
   if (oldest == snapshots_.end()) return std::nullopt;
   return SnapshotsChanged{oldest->id, snapshots_.back().id};
 }

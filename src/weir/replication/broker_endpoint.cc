@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "weir/base/text.h"
+
 namespace weir::replication {
 namespace {
 
@@ -10,10 +12,7 @@ namespace {
 bool is_listed(std::string_view list, std::string_view name) {
   for (size_t at = 0; at <= list.size();) {
     const size_t comma = std::min(list.find(',', at), list.size());
-    std::string_view one = list.substr(at, comma - at);
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
-    if (one == name) return true;
+    if (trim(list.substr(at, comma - at), " ") == name) return true;
     at = comma + 1;
   }
   return false;

@@ -66,10 +66,6 @@ Task<void> Replication::check_follower_lag(Replication* self, runtime::StopToken
   }
 }
 
-std::optional<runtime::Endpoint> Replication::endpoint_of(BrokerId id, const metadata::MetadataImage& image) const {
-  return broker_endpoint(config_, image, id);
-}
-
 Fetcher& Replication::fetcher_of(BrokerId leader, const metadata::MetadataImage& image) {
   if (pool_ == nullptr) {
     pool_ = std::make_unique<rpc::Pool>(environment_,
@@ -78,7 +74,7 @@ Fetcher& Replication::fetcher_of(BrokerId leader, const metadata::MetadataImage&
   Peer& peer = peers_[leader];
   if (peer.fetcher == nullptr) {
     peer.fetcher = std::make_unique<Fetcher>(environment_, partitions_, *pool_, start_offsets_, self_, leader);
-    peer.fetcher->set_endpoint(endpoint_of(leader, image));
+    peer.fetcher->set_endpoint(broker_endpoint(config_, image, leader));
   }
   return *peer.fetcher;
 }
@@ -117,7 +113,7 @@ void Replication::remove_partition(const PartitionId& partition) {
 }
 
 void Replication::update_brokers(const metadata::MetadataImage& image) {
-  for (auto& [id, peer] : peers_) peer.fetcher->set_endpoint(endpoint_of(id, image));
+  for (auto& [id, peer] : peers_) peer.fetcher->set_endpoint(broker_endpoint(config_, image, id));
   if (!was_leader_with_followers_) return;
   partitions_.for_each([&](Partition& partition) {
     if (!partition.has_followers()) return;

@@ -52,7 +52,6 @@ class Replication {
  private:
   void start_needed_tasks();
   Fetcher& fetcher_of(BrokerId leader, const metadata::MetadataImage& image);
-  std::optional<runtime::Endpoint> endpoint_of(BrokerId broker, const metadata::MetadataImage& image) const;
   static runtime::Task<void> run_fetcher(Fetcher* fetcher, runtime::StopToken stop);
   static runtime::Task<void> run_isr_changes(Replication* self, runtime::StopToken stop);
   static runtime::Task<void> run_assignments(Replication* self, runtime::StopToken stop);
