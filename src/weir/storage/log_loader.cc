@@ -291,8 +291,7 @@ Task<void> LogLoader::report_recovery(LogLoader* self) {
     }
     const MonoTime next = self->environment_.executor.now() + kReportInterval;
     const Result<void> slept = co_await runtime::sleep_until(self->environment_.executor, next, self->stop_.token());
-    const bool done = std::all_of(self->recovery_left_.begin(), self->recovery_left_.end(),
-                                  [](const RecoveryLeft& left) { return left.logs == 0; });
+    const bool done = std::ranges::all_of(self->recovery_left_, [](const RecoveryLeft& left) { return left.logs == 0; });
     if (!slept || done) co_return;
   }
 }

@@ -45,15 +45,12 @@ struct LogManagerOptions {
   int64_t recover_at_once_bytes = 1 << 20;
   bool serve_while_recovering = false;
   int recoveries_in_parallel_max = 8;               // num.recovery.threads.per.data.dir, in our way
-  int64_t disk_reserve_bytes = -1;                  // clients stop when less is free; -1: disk_reserve() of the disk
+  int64_t disk_reserve_bytes = -1;                  // clients stop when less is free; -1: default_disk_reserve()
   int64_t recovery_point_checkpoint_ms = 60000;     // log.flush.offset.checkpoint.interval.ms
   int64_t log_start_checkpoint_ms = 60000;          // log.flush.start.offset.checkpoint.interval.ms
   int64_t high_watermark_checkpoint_ms = 5000;      // replica.high.watermark.checkpoint.interval.ms
   bool planted_forget_start_offsets = false;        // tests of the tests: save_start_offsets() saves nothing
 };
-
-// What is kept free for housekeeping: 1 % of the disk, at least 256 MiB and at most 8 GiB, but no more than 1/8 of a small disk.
-int64_t disk_reserve(int64_t disk_bytes);
 
 // A log found at load().
 struct FoundLog {

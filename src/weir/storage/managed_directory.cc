@@ -18,8 +18,6 @@ constexpr int64_t kJournalShareOfDisk = 64;  // the journal takes at most this f
 
 }  // namespace
 
-int64_t disk_reserve(int64_t disk_bytes) { return default_disk_reserve(disk_bytes); }
-
 ManagedDirectory::ManagedDirectory(runtime::Environment& environment, const LogManagerOptions& options, size_t index,
                                    CheckpointSource& source)
     : environment_(environment),
@@ -185,7 +183,7 @@ Task<int64_t> ManagedDirectory::measure_space() {
   const auto total = static_cast<int64_t>(space->total_bytes);
   if (journal_ != nullptr)
     journal_->set_capacity(static_cast<uint64_t>(std::min(options_.journal_bytes, total / kJournalShareOfDisk)));
-  const int64_t reserve = options_.disk_reserve_bytes >= 0 ? options_.disk_reserve_bytes : disk_reserve(total);
+  const int64_t reserve = options_.disk_reserve_bytes >= 0 ? options_.disk_reserve_bytes : default_disk_reserve(total);
   const int64_t room = static_cast<int64_t>(space->usable_bytes) - reserve;
   // Writes resume only above a margin, so that the state does not flip every second.
   const bool was_below = health_.below_reserve();

@@ -15,8 +15,7 @@ SegmentList::Truncation::Truncation(SegmentList& list) : list_(list) {
 
 size_t SegmentList::index_of(Offset offset) const {
   WEIR_ASSERT(!segments_.empty());
-  const auto after = std::upper_bound(segments_.begin(), segments_.end(), offset,
-                                      [](Offset wanted, const auto& segment) { return wanted < segment->base_offset(); });
+  const auto after = std::ranges::upper_bound(segments_, offset, {}, &Segment::base_offset);
   return after == segments_.begin() ? 0 : static_cast<size_t>(after - segments_.begin()) - 1;
 }
 
@@ -44,8 +43,7 @@ std::shared_ptr<Segment> SegmentList::make_segment(Offset base) const { return m
 void SegmentList::assign(Segments found) {
   WEIR_ASSERT(segments_.empty() && writing_ == nullptr);
   segments_ = std::move(found);
-  const auto by_base = [](const auto& a, const auto& b) { return a->base_offset() < b->base_offset(); };
-  std::sort(segments_.begin(), segments_.end(), by_base);
+  std::ranges::sort(segments_, {}, &Segment::base_offset);
 }
 
 void SegmentList::roll(Offset base, TimestampMs now) {

@@ -11,6 +11,10 @@ constexpr int64_t kBlocksAheadMin = 2;
 constexpr int64_t kBlocksAheadMax = 40;
 constexpr Duration kSlowReaderInterval = 100ms;
 
+PartAddress address_of(const RemoteSegment& segment, const Block& block) {
+  return is_small(segment) ? PartAddress{segment} : PartAddress{segment, block};
+}
+
 Result<storage::ReadResult> batches_from(const SharedBytes& block, Offset from, Offset below, size_t bytes_max,
                                          bool at_least_one_batch) {
   storage::ReadResult read{{}, 0, from};
@@ -67,14 +71,9 @@ Result<bool> RemoteReader::load_footer(const RemoteSegment& segment, Cursor& cur
 }
 
 Result<std::optional<SharedBytes>> RemoteReader::load_block(const RemoteSegment& segment, const Block& block) {
-  WEIR_TRY(const std::optional<Part> part,
-           cache_.get(directory_, is_small(segment) ? PartAddress{segment} : PartAddress{segment, block}, observer_));
+  WEIR_TRY(const std::optional<Part> part, cache_.get(directory_, address_of(segment, block), observer_));
   if (!part) return std::nullopt;
   return part->batches.slice(is_small(segment) ? static_cast<size_t>(block.position) : 0, static_cast<size_t>(block.bytes));
-}
-
-void RemoteReader::release(const RemoteSegment& segment, const Block& block) {
-  cache_.release(is_small(segment) ? PartAddress{segment} : PartAddress{segment, block});
 }
 
 Result<std::optional<storage::ReadResult>> RemoteReader::read_batches(const RemoteSegment& segment, Cursor& cursor, Offset below,
@@ -87,7 +86,7 @@ Result<std::optional<storage::ReadResult>> RemoteReader::read_batches(const Remo
   WEIR_TRY(const std::optional<SharedBytes> content, load_block(segment, block));
   if (!content) return std::nullopt;
   WEIR_TRY(storage::ReadResult read, batches_from(*content, cursor.offset, below, bytes_max, at_least_one_batch));
-  if (read.next_offset == block.end) release(segment, block);
+  if (read.next_offset == block.end) cache_.release(address_of(segment, block));
   return read;
 }
 
@@ -146,7 +145,7 @@ Result<bool> RemoteReader::advance(const Manifest& manifest, Search& search, cod
       if (block.largest_timestamp < search.target) continue;
       WEIR_TRY(const std::optional<SharedBytes> content, load_block(segment, block));
       if (!content) return false;
-      release(segment, block);
+      cache_.release(address_of(segment, block));
       WEIR_CHECK(search_block(*content, search, codecs));
       if (search.found || block.end >= search.below) return true;
       cursor.offset = block.end;

@@ -43,7 +43,6 @@ class RemoteReader {
   Cursor& cursor_at(Offset offset);
   Result<bool> load_footer(const RemoteSegment& segment, Cursor& cursor);
   Result<std::optional<SharedBytes>> load_block(const RemoteSegment& segment, const Block& block);
-  void release(const RemoteSegment& segment, const Block& block);
   Result<std::optional<storage::ReadResult>> read_batches(const RemoteSegment& segment, Cursor& cursor, Offset below,
                                                           size_t bytes_max, bool at_least_one_batch);
   void read_ahead(const Manifest& manifest, const Cursor& cursor);

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/storage/log_manager.h"
+#include "weir/base/disk_reserve.h"
 #include "weir/streams/state/unfinished_copy.h"
 
 namespace weir::node {
@@ -80,7 +80,7 @@ Result<std::unique_ptr<runtime::TemporaryFile>> StateDisk::create_temporary(cons
 }
 
 Result<int64_t> StateDisk::available_for(int64_t bytes, const runtime::DiskSpace& space) const {
-  const int64_t reserve = reserve_bytes_ >= 0 ? reserve_bytes_ : storage::disk_reserve(static_cast<int64_t>(space.total_bytes));
+  const int64_t reserve = reserve_bytes_ >= 0 ? reserve_bytes_ : default_disk_reserve(static_cast<int64_t>(space.total_bytes));
   const uint64_t reserved = static_cast<uint64_t>(reserve) / 2 * 3;
   const int64_t available = space.usable_bytes > reserved ? static_cast<int64_t>(space.usable_bytes - reserved) : 0;
   if (bytes <= available) return available;
@@ -91,7 +91,7 @@ Result<int64_t> StateDisk::available_for(int64_t bytes, const runtime::DiskSpace
 Task<Result<void>> StateDisk::admit_copy(int64_t bytes) {
   const Result<runtime::DiskSpace> space = co_await underlying_.space(dir_);
   if (!space) co_return Result<void>();  // the write will report the error
-  const int64_t reserve = storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
+  const int64_t reserve = default_disk_reserve(static_cast<int64_t>(space->total_bytes));
   const int64_t left = std::min(reserve, reserve_bytes_ >= 0 ? reserve_bytes_ : reserve) / kReserveShareLeftByCopies;
   if (space->usable_bytes >= static_cast<uint64_t>(bytes + left)) co_return Result<void>();
   co_return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has no space for a copy of the job's state; drop objects or "
