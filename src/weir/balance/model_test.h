@@ -5,12 +5,10 @@
 #include <algorithm>
 
 #include "weir/balance/balancer.h"
-#include "weir/metadata/controller/alter_partition.h"
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/configs.h"
 #include "weir/metadata/controller/controller_fixture_test.h"
-#include "weir/metadata/controller/elections.h"
-#include "weir/metadata/controller/reassignments.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 namespace weir::balance {
 

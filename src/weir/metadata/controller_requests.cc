@@ -2,15 +2,9 @@
 
 #include <array>
 
-#include "weir/metadata/controller/acls.h"
-#include "weir/metadata/controller/alter_partition.h"
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/configs.h"
-#include "weir/metadata/controller/directories.h"
-#include "weir/metadata/controller/elections.h"
-#include "weir/metadata/controller/quotas.h"
-#include "weir/metadata/controller/reassignments.h"
-#include "weir/metadata/controller/scram.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/controller/update_features.h"
 #include "weir/metadata/envelope.h"

@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/acls.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include <set>
 

@@ -7,8 +7,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/metadata/controller/brokers.h"
-#include "weir/metadata/controller/elections.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/records.h"

@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/alter_partition.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include <algorithm>
 #include <set>

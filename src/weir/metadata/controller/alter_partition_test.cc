@@ -1,5 +1,5 @@
 // The ISR changes that a leader may request, and the responses.
-#include "weir/metadata/controller/alter_partition.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include <functional>
 

@@ -6,10 +6,8 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/controller/config_resources.h"
-#include "weir/metadata/controller/hold_configs.h"
-#include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/config_checks.h"
 #include "weir/metadata/controller/mirror_changes.h"
-#include "weir/metadata/controller/tier_configs.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/metadata/reserved_keys.h"
 

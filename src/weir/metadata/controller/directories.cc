@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/directories.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include <algorithm>
 

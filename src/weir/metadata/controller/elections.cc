@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/elections.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include "weir/metadata/controller/broker_partitions.h"
 #include "weir/metadata/controller/partition_change.h"

@@ -1,5 +1,5 @@
 // Requested and periodic leader elections.
-#include "weir/metadata/controller/elections.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/controller_fixture_test.h"

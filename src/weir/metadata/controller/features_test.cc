@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/metadata/controller/acls.h"
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/controller_fixture_test.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/controller/update_features.h"
 
 namespace weir::metadata {

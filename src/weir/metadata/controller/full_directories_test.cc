@@ -4,8 +4,8 @@
 #include "weir/metadata/controller/broker_sessions.h"
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/controller_fixture_test.h"
-#include "weir/metadata/controller/elections.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 namespace weir::metadata {
 namespace {

@@ -7,10 +7,10 @@
 
 #include "weir/base/weir_topics.h"
 #include "weir/metadata/broker_kind.h"
-#include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/config_checks.h"
 #include "weir/metadata/controller/partition_change.h"
-#include "weir/metadata/controller/reassignments.h"
 #include "weir/metadata/controller/replica_placer.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 namespace weir::metadata {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "weir/metadata/controller/controller_fixture_test.h"
 #include "weir/metadata/controller/features.h"
-#include "weir/metadata/controller/reassignments.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 namespace weir::metadata {
 namespace {

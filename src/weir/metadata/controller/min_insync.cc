@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/config_checks.h"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // min.insync.replicas as a cluster grows, its effect on the ELR, and feature updates.
-#include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/config_checks.h"
 
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/configs.h"

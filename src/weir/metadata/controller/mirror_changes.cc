@@ -6,10 +6,10 @@
 
 #include "weir/base/topic_name.h"
 #include "weir/base/weir_topics.h"
-#include "weir/metadata/controller/acls.h"
+#include "weir/metadata/controller/config_checks.h"
 #include "weir/metadata/controller/configs.h"
 #include "weir/metadata/controller/draft.h"
-#include "weir/metadata/controller/tier_configs.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/protocol/weir/tier_state.h"

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "weir/metadata/controller/elections.h"
 #include "weir/metadata/controller/internal_replicas.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/controller/tokens.h"
 
 namespace weir::metadata {

@@ -1,5 +1,5 @@
 // AlterClientQuotas. The expected error codes were observed on Apache Kafka 4.3.1.
-#include "weir/metadata/controller/quotas.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include <limits>
 

@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/reassignments.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 #include <algorithm>
 

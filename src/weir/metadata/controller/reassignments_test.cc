@@ -1,10 +1,9 @@
 // Partition reassignments from request to completion, and directory assignments.
-#include "weir/metadata/controller/reassignments.h"
 
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/controller_fixture_test.h"
-#include "weir/metadata/controller/directories.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/controller/request_decisions.h"
 
 namespace weir::metadata {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "weir/metadata/controller/broker_partitions.h"
 #include "weir/metadata/controller/brokers.h"
-#include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/config_checks.h"
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
 

@@ -1,4 +1,4 @@
-#include "weir/metadata/controller/tier_configs.h"
+#include "weir/metadata/controller/config_checks.h"
 
 #include <fmt/core.h>
 

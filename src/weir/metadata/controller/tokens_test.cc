@@ -1,7 +1,7 @@
 #include "weir/metadata/controller/tokens.h"
 
 #include "weir/metadata/controller/controller_fixture_test.h"
-#include "weir/metadata/controller/scram.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/metadata_version.h"
 
 namespace weir::metadata {

@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/controller/broker_partitions.h"
+#include "weir/metadata/controller/config_checks.h"
 #include "weir/metadata/controller/features.h"
-#include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/metadata_version.h"
 
 namespace weir::metadata {

@@ -34,7 +34,7 @@ Task<typename Request::Response> forward_items(HandlerContext& context, const Re
   co_return rejected;
 }
 
-// CreateAcls and DeleteAcls (metadata/controller/acls.h). Without an authorizer, each item fails with SECURITY_DISABLED.
+// CreateAcls and DeleteAcls (metadata/controller/acls.cc). Without an authorizer, each item fails with SECURITY_DISABLED.
 template <typename Request>
 Task<typename Request::Response> forward_acl_change(HandlerContext& context, const Request& request) {
   if (context.services().authorizer.is_enabled()) co_return co_await forward_items(context, request);
