@@ -9,8 +9,7 @@
 #include "weir/codec/json.h"
 #include "weir/codec/json_members.h"
 #include "weir/codec/json_writer.h"
-#include "weir/engine/catalog/resolution_json.h"
-#include "weir/engine/catalog/version_json.h"
+#include "weir/engine/catalog/entry_fields.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/statement_rewrite.h"
 

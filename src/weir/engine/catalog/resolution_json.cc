@@ -1,4 +1,4 @@
-#include "weir/engine/catalog/resolution_json.h"
+#include "weir/engine/catalog/entry_fields.h"
 
 #include <map>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "weir/engine/catalog/version_json.h"
+#include "weir/engine/catalog/entry_fields.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/alert_silences.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
 #include <charconv>

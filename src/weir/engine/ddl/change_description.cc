@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/change_description.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
 

@@ -1,4 +1,3 @@
-#include "weir/engine/ddl/change_report.h"
 
 #include <algorithm>
 #include <set>
@@ -6,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/ddl/change_description.h"
+#include "weir/engine/ddl/change_steps.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/binder/statement/statements.h"

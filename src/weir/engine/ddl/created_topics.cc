@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/created_topics.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <optional>
 #include <string>

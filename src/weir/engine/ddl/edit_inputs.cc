@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/edit_inputs.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
 

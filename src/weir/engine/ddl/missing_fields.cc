@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/missing_fields.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
 #include <set>

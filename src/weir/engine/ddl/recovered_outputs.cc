@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/recovered_outputs.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/row_copier.h"
+#include "weir/engine/ddl/table_rewrite.h"
 
 #include <algorithm>
 #include <set>

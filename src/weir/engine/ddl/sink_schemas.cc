@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/sink_schemas.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <variant>
 

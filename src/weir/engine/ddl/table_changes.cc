@@ -1,4 +1,4 @@
-#include "weir/engine/ddl/table_changes.h"
+#include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
 

@@ -6,7 +6,6 @@
 
 #include "weir/client/admin.h"
 #include "weir/client/produce.h"
-#include "weir/engine/ddl/row_copier.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/sql/names/resolved_text.h"

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "weir/engine/ddl/table_rebuild.h"
+#include "weir/engine/query/query_service.h"
 
 namespace weir::engine {
 
@@ -15,5 +16,12 @@ std::optional<std::string> table_to_rewrite(std::string_view sql, const sql::Cat
 // A dry run converts and checks all rows. Errors: 23505, 23502 and those of the conversion; 55006 after a concurrent write.
 Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, std::string table, std::string sql,
                                                          ExecuteOptions options);
+
+// --- row_copier.cc ---
+// Converts the rows of a table for ALTER TABLE, and writes them to its new topic. Only their keys are held in memory.
+
+// A dry run writes nothing. Errors: 23505, 23502 and those of the conversion; 55000 if a record cannot be read.
+Task<Result<void>> copy_table_rows(EngineContext* context, QueryService* queries, const sql::CreateSource* altered,
+                                   const ExecuteOptions* options);
 
 }  // namespace weir::engine

@@ -15,7 +15,7 @@
 #include "weir/engine/failover/owner_requests.h"
 #include "weir/engine/failover/unit_versions.h"
 #include "weir/engine/job/resume_statements.h"
-#include "weir/engine/status/job_listing.h"
+#include "weir/engine/status/reports.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/streams/state/epoch_record.h"
 

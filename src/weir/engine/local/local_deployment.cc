@@ -9,7 +9,7 @@
 #include "weir/engine/connector/connector_sinks.h"
 #include "weir/engine/job/first_state.h"
 #include "weir/engine/job/resume_statements.h"
-#include "weir/engine/status/job_listing.h"
+#include "weir/engine/status/reports.h"
 #include "weir/streams/job/retained_state.h"
 #include "weir/streams/state/spill.h"
 

@@ -15,7 +15,7 @@
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_refresh.h"
 #include "weir/engine/query_snapshots.h"
-#include "weir/engine/status/version_report.h"
+#include "weir/engine/status/reports.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/parser/syntax.h"

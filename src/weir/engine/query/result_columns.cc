@@ -4,10 +4,7 @@
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/query/alert_tester.h"
 #include "weir/engine/query/change_rows.h"
-#include "weir/engine/status/event_time_report.h"
-#include "weir/engine/status/job_listing.h"
-#include "weir/engine/status/step_report.h"
-#include "weir/engine/status/warning_report.h"
+#include "weir/engine/status/reports.h"
 
 namespace weir::engine {
 

@@ -1,4 +1,4 @@
-#include "weir/engine/status/event_time_report.h"
+#include "weir/engine/status/reports.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,7 @@
 
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/time/time_text.h"
-#include "weir/engine/system/object_samples.h"
+#include "weir/engine/system/system_rows.h"
 #include "weir/sql/system_views.h"
 
 namespace weir::engine {

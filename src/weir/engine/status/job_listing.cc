@@ -1,4 +1,4 @@
-#include "weir/engine/status/job_listing.h"
+#include "weir/engine/status/reports.h"
 
 #include <algorithm>
 #include <map>
@@ -6,9 +6,7 @@
 
 #include "weir/engine/catalog/privileges.h"
 #include "weir/engine/status/stopped_inputs.h"
-#include "weir/engine/status/version_report.h"
-#include "weir/engine/system/cluster_samples.h"
-#include "weir/engine/system/object_samples.h"
+#include "weir/engine/system/system_rows.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/system_views.h"
 

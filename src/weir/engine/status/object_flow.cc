@@ -1,4 +1,4 @@
-#include "weir/engine/status/object_flow.h"
+#include "weir/engine/status/reports.h"
 
 #include <set>
 #include <string_view>

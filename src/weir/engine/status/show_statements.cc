@@ -7,10 +7,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_report.h"
-#include "weir/engine/status/event_time_report.h"
-#include "weir/engine/status/job_listing.h"
-#include "weir/engine/status/step_report.h"
-#include "weir/engine/status/warning_report.h"
+#include "weir/engine/status/reports.h"
 
 namespace weir::engine {
 namespace {

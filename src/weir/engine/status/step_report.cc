@@ -1,4 +1,4 @@
-#include "weir/engine/status/step_report.h"
+#include "weir/engine/status/reports.h"
 
 #include <optional>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "weir/engine/status/version_report.h"
+#include "weir/engine/status/reports.h"
 
 #include <algorithm>
 

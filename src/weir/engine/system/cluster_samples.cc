@@ -1,4 +1,4 @@
-#include "weir/engine/system/cluster_samples.h"
+#include "weir/engine/system/system_rows.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "weir/engine/system/firing_rows.h"
+#include "weir/engine/system/system_rows.h"
 
 #include <fmt/core.h>
 

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/engine/system/firing_rows.h"
+#include "weir/engine/system/system_rows.h"
 #include "weir/sql/system_views.h"
 
 namespace weir::engine {

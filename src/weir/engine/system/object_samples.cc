@@ -1,4 +1,4 @@
-#include "weir/engine/system/object_samples.h"
+#include "weir/engine/system/system_rows.h"
 
 #include <algorithm>
 #include <tuple>
