@@ -1,4 +1,4 @@
-#include "weir/admin/health.h"
+#include "weir/admin/checks.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/admin/quorum.h"
 #include "weir/base/amounts.h"
 #include "weir/base/retention_readers.h"
 #include "weir/base/sink_id.h"

@@ -1,4 +1,4 @@
-#include "weir/admin/health.h"
+#include "weir/admin/checks.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/admin/mirror_health.h"
+#include "weir/admin/checks.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "weir/admin/quorum.h"
+#include "weir/admin/checks.h"
 
 #include <string>
 

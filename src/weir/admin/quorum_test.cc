@@ -1,4 +1,4 @@
-#include "weir/admin/quorum.h"
+#include "weir/admin/checks.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-#include "weir/admin/retention_probe.h"
+#include "weir/admin/checks.h"
 
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-#include "weir/admin/tier_health.h"
+#include "weir/admin/checks.h"
 
 #include <algorithm>
 #include <set>

@@ -7,12 +7,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/admin/health.h"
-#include "weir/admin/mirror_health.h"
-#include "weir/admin/quorum.h"
+#include "weir/admin/checks.h"
 #include "weir/admin/record_times.h"
-#include "weir/admin/retention_probe.h"
-#include "weir/admin/tier_health.h"
 #include "weir/base/internal_topics.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"

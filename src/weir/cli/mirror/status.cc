@@ -1,7 +1,7 @@
 // weir mirror status.
 #include <fmt/format.h>
 
-#include "weir/admin/mirror_health.h"
+#include "weir/admin/checks.h"
 #include "weir/base/amounts.h"
 #include "weir/cli/mirror/mirror.h"
 #include "weir/command/table.h"

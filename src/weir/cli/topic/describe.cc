@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/admin/mirror_health.h"
+#include "weir/admin/checks.h"
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
 #include "weir/base/retention_readers.h"

@@ -5,11 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/admin/health.h"
-#include "weir/admin/mirror_health.h"
-#include "weir/admin/retention_probe.h"
+#include "weir/admin/checks.h"
 #include "weir/admin/sql_jobs.h"
-#include "weir/admin/tier_health.h"
 #include "weir/base/internal_topics.h"
 #include "weir/console/cluster/cluster_json.h"
 #include "weir/console/cluster/group_actions.h"

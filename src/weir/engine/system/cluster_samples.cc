@@ -6,8 +6,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/admin/checks.h"
 #include "weir/admin/groups.h"
-#include "weir/admin/mirror_health.h"
 #include "weir/admin/nodes.h"
 #include "weir/admin/replica_storage.h"
 #include "weir/columnar/array.h"
