@@ -5,7 +5,7 @@
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/expression/function_scope.h"
-#include "weir/sql/binder/statement/bind_select.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/planner/columns.h"

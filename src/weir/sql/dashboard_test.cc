@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "weir/base/paths_test.h"
-#include "weir/sql/binder/options/panel_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/panel_kinds.h"
 
 namespace weir::sql {

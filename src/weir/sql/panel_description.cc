@@ -7,7 +7,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/panel_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/panel_kinds.h"
 #include "weir/streams/plan_properties.h"
 

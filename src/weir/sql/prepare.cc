@@ -9,7 +9,7 @@
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/binder/statement/replace.h"
-#include "weir/sql/binder/statement/source_tables.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/names/resolved_text.h"
 #include "weir/sql/parser/parser.h"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/sql/binder/options/key_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/statement_options.h"
 #include "weir/sql/statement_rewrite.h"

@@ -1,5 +1,5 @@
-// The WITH options of a source or a sink that has a connector. The binder produces them (sql/binder/options/connector_options.h),
-// and the connector validates them (connect/options.h).
+// The WITH options of a source or a sink that has a connector. The binder produces them
+// (sql/binder/options/connector_options.cc), and the connector validates them (connect/options.h).
 //
 // Invariants: names are unique, and no value contains a literal password.
 #pragma once

@@ -9,7 +9,7 @@
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/ddl/stored_rows_check.h"
 #include "weir/engine/query_error.h"
-#include "weir/sql/binder/options/key_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/stored_columns.h"

@@ -1,4 +1,4 @@
-#include "weir/sql/optimizer/common_conjuncts.h"
+#include "weir/sql/optimizer/rewrites.h"
 
 #include <set>
 #include <span>

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "weir/sql/optimizer/join_order.h"
+#include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {

@@ -1,4 +1,4 @@
-#include "weir/sql/optimizer/join_order.h"
+#include "weir/sql/optimizer/rewrites.h"
 
 #include <algorithm>
 #include <optional>

@@ -6,7 +6,7 @@
 
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/sql/optimizer/dataflow_times.h"
-#include "weir/sql/optimizer/shared_steps.h"
+#include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/plan_properties.h"

@@ -1,4 +1,4 @@
-#include "weir/sql/optimizer/random_steps.h"
+#include "weir/sql/optimizer/rewrites.h"
 
 #include <map>
 

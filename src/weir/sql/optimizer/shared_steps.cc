@@ -1,4 +1,4 @@
-#include "weir/sql/optimizer/shared_steps.h"
+#include "weir/sql/optimizer/rewrites.h"
 
 #include <map>
 #include <memory>

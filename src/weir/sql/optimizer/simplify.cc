@@ -1,7 +1,7 @@
 // Simplifies a plan: prunes unused columns, and merges or removes steps that only pass rows on.
 #include <algorithm>
 
-#include "weir/sql/optimizer/join_order.h"
+#include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"

@@ -7,7 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/sql/optimizer/join_conditions.h"
-#include "weir/sql/optimizer/random_steps.h"
+#include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/value_forms.h"

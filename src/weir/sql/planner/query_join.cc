@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/functions/function.h"
-#include "weir/sql/optimizer/common_conjuncts.h"
 #include "weir/sql/optimizer/join_conditions.h"
+#include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"

@@ -6,8 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/expression/function_scope.h"
-#include "weir/sql/optimizer/join_order.h"
-#include "weir/sql/optimizer/random_steps.h"
+#include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"

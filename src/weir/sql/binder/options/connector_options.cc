@@ -1,4 +1,4 @@
-#include "weir/sql/binder/options/connector_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 
 #include <fmt/core.h>
 

@@ -1,4 +1,4 @@
-#include "weir/sql/binder/options/endpoint_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 
 #include <algorithm>
 

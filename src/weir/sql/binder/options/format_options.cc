@@ -10,7 +10,7 @@
 
 #include "weir/codec/csv_options.h"
 #include "weir/schema/schema.h"
-#include "weir/sql/binder/options/connector_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/statement_options.h"
 
 namespace weir::sql {

@@ -1,4 +1,4 @@
-#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/bind_options.h"
 
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/statement_options.h"

@@ -1,4 +1,4 @@
-#include "weir/sql/binder/options/panel_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 
 #include <algorithm>
 #include <charconv>

@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/parser/token_stream.h"
 #include "weir/streams/connector_options.h"

@@ -1,4 +1,4 @@
-#include "weir/sql/binder/options/start_time.h"
+#include "weir/sql/binder/options/bind_options.h"
 
 #include <algorithm>
 #include <optional>

@@ -6,9 +6,8 @@
 
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/options/format_options.h"
-#include "weir/sql/binder/options/idle_timeout.h"
-#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/statement_options.h"
 

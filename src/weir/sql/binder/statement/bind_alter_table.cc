@@ -6,8 +6,8 @@
 
 #include "weir/sql/binder/expression/assignment.h"
 #include "weir/sql/binder/expression/binder.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/options/format_options.h"
-#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"

@@ -7,7 +7,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/base/topic_name.h"
-#include "weir/sql/binder/options/connector_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/resolution.h"

@@ -7,7 +7,7 @@
 #include "weir/base/is_among.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/clock_functions.h"
-#include "weir/sql/binder/options/panel_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/dashboard.h"

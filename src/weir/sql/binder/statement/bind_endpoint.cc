@@ -15,7 +15,7 @@
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/parameter.h"
 #include "weir/sql/binder/expression/function_scope.h"
-#include "weir/sql/binder/options/endpoint_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/dashboard.h"
 #include "weir/sql/parser/parser.h"

@@ -9,7 +9,7 @@
 #include "weir/columnar/expression/volatile.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/sql/binder/expression/assignment.h"
-#include "weir/sql/binder/statement/bind_conflict.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/columns.h"

@@ -1,5 +1,5 @@
 // Binds an ad hoc query.
-#include "weir/sql/binder/statement/bind_select.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/planner/query_planner.h"

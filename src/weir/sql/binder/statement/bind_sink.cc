@@ -6,12 +6,11 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/options/format_options.h"
-#include "weir/sql/binder/options/idle_timeout.h"
 #include "weir/sql/binder/options/topic_options.h"
-#include "weir/sql/binder/statement/connector_sink.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
-#include "weir/sql/binder/statement/sink_key.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
 #include "weir/sql/statement_options.h"

@@ -5,10 +5,8 @@
 #include <fmt/format.h>
 
 #include "weir/sql/binder/expression/assignment.h"
-#include "weir/sql/binder/options/error_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/options/format_options.h"
-#include "weir/sql/binder/options/idle_timeout.h"
-#include "weir/sql/binder/options/key_options.h"
 #include "weir/sql/binder/options/source_format.h"
 #include "weir/sql/binder/options/topic_options.h"
 #include "weir/sql/binder/statement/statements.h"

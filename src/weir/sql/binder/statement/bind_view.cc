@@ -1,5 +1,5 @@
 // Binds CREATE VIEW and CREATE MATERIALIZED VIEW.
-#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/binder/statement/reader_view.h"
 #include "weir/sql/binder/statement/statements.h"

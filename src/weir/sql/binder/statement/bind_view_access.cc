@@ -5,7 +5,7 @@
 
 #include "weir/base/text.h"
 #include "weir/sql/binder/expression/binder.h"
-#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/parser/print.h"

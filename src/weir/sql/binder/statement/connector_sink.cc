@@ -1,4 +1,4 @@
-#include "weir/sql/binder/statement/connector_sink.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 
 #include <map>
 #include <string>
@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/topic_name.h"
-#include "weir/sql/binder/options/connector_options.h"
+#include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/statement_options.h"
 #include "weir/streams/dead_letter.h"

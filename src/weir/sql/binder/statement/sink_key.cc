@@ -1,4 +1,4 @@
-#include "weir/sql/binder/statement/sink_key.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "weir/sql/binder/statement/source_tables.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 
 #include <set>
 #include <string>
