@@ -1,4 +1,4 @@
-#include "weir/console/alert_routes.h"
+#include "weir/console/engine_routes.h"
 
 #include <optional>
 #include <string>

@@ -11,11 +11,8 @@
 // Shard: runs on the HTTP server's shard. `cluster` must belong to the same shard.
 #pragma once
 
-#include "weir/console/alert_routes.h"
 #include "weir/console/console_user.h"
-#include "weir/console/dashboard_routes.h"
-#include "weir/console/firing_routes.h"
-#include "weir/console/job_routes.h"
+#include "weir/console/engine_routes.h"
 #include "weir/console/lists/node_sampler.h"
 #include "weir/console/live/live.h"
 #include "weir/console/sql_routes.h"

@@ -1,4 +1,4 @@
-#include "weir/console/dashboard_routes.h"
+#include "weir/console/engine_routes.h"
 
 #include <algorithm>
 

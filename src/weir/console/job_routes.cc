@@ -1,4 +1,4 @@
-#include "weir/console/job_routes.h"
+#include "weir/console/engine_routes.h"
 
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"

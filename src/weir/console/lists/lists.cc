@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/console/engine_routes.h"
 #include "weir/console/firing_query.h"
-#include "weir/console/job_routes.h"
 #include "weir/console/json.h"
 #include "weir/console/lists/alert_text.h"
 #include "weir/console/lists/list_rows.h"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/split.h"
-#include "weir/console/dashboard_routes.h"
+#include "weir/console/engine_routes.h"
 #include "weir/console/view_routes.h"
 #include "weir/http/text.h"
 
