@@ -15,7 +15,6 @@
 namespace weir::admin {
 
 using client::PartitionKey;
-using runtime::Task;
 
 inline constexpr Duration kRequestTimeout = 3s;
 

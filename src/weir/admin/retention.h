@@ -1,5 +1,5 @@
 // The `weir doctor` check for consumer groups and views whose unread records retention is about to delete, or has deleted.
-// Performs no I/O; retention_probe.h collects the inputs.
+// Performs no I/O; retention_probe.cc collects the inputs.
 #pragma once
 
 #include <cstdint>

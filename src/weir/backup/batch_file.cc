@@ -8,8 +8,6 @@
 
 namespace weir::backup {
 
-using runtime::Task;
-
 Task<Result<BatchFile>> BatchFile::open(runtime::Disk& disk, std::string path) {
   WEIR_CO_TRY(auto file, co_await disk.open(std::move(path), runtime::OpenMode::kRead));
   co_return BatchFile(std::move(file));

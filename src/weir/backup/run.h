@@ -12,7 +12,6 @@ namespace weir::backup {
 
 using command::ClientContext;
 using command::ClusterArgs;
-using runtime::Task;
 
 struct BackupArgs {
   ClusterArgs cluster;

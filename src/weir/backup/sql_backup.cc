@@ -18,8 +18,6 @@
 
 namespace weir::backup {
 
-using runtime::Task;
-
 namespace {
 
 constexpr uint64_t kSavedCatalogBytesMax = uint64_t{1} << 30;

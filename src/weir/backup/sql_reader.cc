@@ -17,8 +17,6 @@
 
 namespace weir::backup {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kSettledCatalogTimeMax = 15s;

@@ -13,8 +13,6 @@
 
 namespace weir::backup {
 
-using runtime::Task;
-
 namespace {
 
 constexpr uint64_t kManifestBytesMax = 1 << 30;

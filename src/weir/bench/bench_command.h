@@ -18,6 +18,5 @@ using command::OptionList;
 using command::Progress;
 using command::report;
 using command::with_cluster;
-using runtime::Task;
 
 }  // namespace weir::bench

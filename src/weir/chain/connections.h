@@ -19,8 +19,6 @@
 
 namespace weir::chain {
 
-using runtime::Task;
-
 // The part of a log that background tasks update.
 struct Subscriber {
   explicit Subscriber(Route route) : route(std::move(route)) {}

@@ -19,8 +19,6 @@
 
 namespace weir::chain {
 
-using runtime::Task;
-
 enum class FrameKind : uint8_t {
   kData = 1,
   kTakeover = 2,  // a new owner; the body is defined by the user of the log

@@ -25,6 +25,5 @@ using command::report;
 using command::report_warning;
 using command::Table;
 using command::When;
-using runtime::Task;
 
 }  // namespace weir::cli

@@ -16,7 +16,6 @@ using backup::RestoreArgs;
 using backup::run_backup;
 using backup::run_restore;
 using command::ClientContext;
-using runtime::Task;
 
 namespace {
 

@@ -12,8 +12,6 @@
 
 namespace weir::command {
 
-using runtime::Task;
-
 inline constexpr Duration kFirstContactTimeout = 10s;
 inline constexpr Duration kCommandTimeout = 60s;
 inline constexpr Duration kUnreachableMax = 10s;  // somebody waits for a broker that sends its clients to a wrong address

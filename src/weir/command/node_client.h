@@ -10,8 +10,6 @@
 
 namespace weir::command {
 
-using runtime::Task;
-
 struct NodeArgs {
   std::string url;  // --url; empty: the owner socket of a local node, otherwise kDefaultUrl
   bool json = false;

@@ -33,8 +33,6 @@ struct Url;
 
 namespace weir::connect {
 
-using runtime::Task;
-
 class Context {
  public:
   Context(const runtime::Environment& env, const http::OutboundRules& rules, AccessOptions access,

@@ -18,8 +18,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 class EngineReader {
  public:
   virtual ~EngineReader() = default;

@@ -11,8 +11,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kPage = "/index.html";

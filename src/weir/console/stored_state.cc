@@ -11,8 +11,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 namespace {
 
 constexpr uint64_t kStateFileBytesMax = 16 << 20;

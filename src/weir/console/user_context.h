@@ -19,8 +19,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 // The host names under which clients know this process. A request that changes state must use one of them.
 using HostNames = std::vector<std::string>;
 

@@ -22,8 +22,6 @@ class Network;
 
 namespace weir::database {
 
-using runtime::Task;
-
 class Link final : private runtime::StopCallback {
  public:
   // A request through `stop` closes the link, now or at any later time.

@@ -15,8 +15,6 @@
 
 namespace weir::demo {
 
-using runtime::Task;
-
 class DemoNode {
  public:
   // `arguments` start the node, `http` is its HTTP address, and `log` is its log file.

@@ -16,8 +16,6 @@
 
 namespace weir::demo {
 
-using runtime::Task;
-
 class EventProducer {
  public:
   EventProducer(client::Cluster& cluster, std::string topic, Scenario scenario);

@@ -13,7 +13,6 @@
 namespace weir::demo {
 
 using command::OptionList;
-using runtime::Task;
 
 // Who keeps the numbers, and where.
 struct ShopGroup {

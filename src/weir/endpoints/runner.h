@@ -19,7 +19,6 @@
 namespace weir::endpoints {
 
 using engine::ServedEndpointPtr;
-using runtime::Task;
 
 // Outlives the handler.
 class Backend {

@@ -38,8 +38,6 @@ class Catalog;
 
 namespace weir::engine {
 
-using runtime::Task;
-
 struct DashboardQuery;  // dashboard_query.h
 struct DashboardRows;
 class EndpointAccess;  // endpoint_access.h

@@ -21,8 +21,6 @@
 
 namespace weir::engine {
 
-using runtime::Task;
-
 struct EngineContext;
 
 class RegistryClient final : public streams::SchemaRegistries {

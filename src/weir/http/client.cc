@@ -14,7 +14,6 @@
 namespace weir::http {
 
 using runtime::Stream;
-using runtime::Task;
 
 namespace {
 

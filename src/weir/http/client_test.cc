@@ -11,7 +11,6 @@
 namespace weir::http {
 namespace {
 
-using runtime::Task;
 using testing::ElementsAre;
 using testing::HasSubstr;
 

@@ -5,8 +5,6 @@
 
 namespace weir::http {
 
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kReadStepBytes = 8 << 10;

@@ -4,8 +4,6 @@
 
 namespace weir::http {
 
-using runtime::Task;
-
 namespace {
 
 // Proxies and browsers close connections that are silent for a minute.

@@ -10,8 +10,6 @@
 namespace weir::http {
 namespace {
 
-using runtime::Task;
-
 class EchoHandler final : public Handler {
  public:
   Task<Response> handle(Request request) override {

@@ -8,8 +8,6 @@
 
 namespace weir::http {
 
-using runtime::Task;
-
 namespace {
 
 // Splits "/topics/clicks" into "topics" and "clicks". "/" has one empty segment.

@@ -8,7 +8,6 @@
 namespace weir::http {
 namespace {
 
-using runtime::Task;
 using testing::HasSubstr;
 
 constexpr std::string_view kJson[] = {"application/json"};

@@ -10,7 +10,6 @@ namespace weir::http {
 namespace {
 
 using runtime::Environment;
-using runtime::Task;
 using testing::EndsWith;
 using testing::HasSubstr;
 using testing::Not;

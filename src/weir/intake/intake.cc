@@ -23,8 +23,6 @@
 
 namespace weir::intake {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kGeoJson = "application/geo+json";

@@ -16,8 +16,6 @@
 namespace weir::metadata {
 namespace {
 
-using runtime::Task;
-
 bool is_call_of(const rpc::Call& call, protocol::ApiKey api) { return call.request_type.key == static_cast<int16_t>(api); }
 
 // A heartbeat whose response reflects only committed state does not wait for other changes. Otherwise a change that creates

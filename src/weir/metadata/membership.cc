@@ -8,8 +8,6 @@
 
 namespace weir::metadata {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kRegistrationTimeout = 5s;  // per attempt

@@ -21,8 +21,6 @@ class Context;
 
 namespace weir::mirror {
 
-using runtime::Task;
-
 class Source {
  public:
   // `network` applies the outbound rules and TLS.

@@ -13,8 +13,6 @@
 
 namespace weir::mqtt {
 
-using runtime::Task;
-
 struct Login {
   auth::Caller caller;
   auth::CredentialRef credential = {};

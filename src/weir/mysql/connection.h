@@ -20,8 +20,6 @@
 
 namespace weir::mysql {
 
-using runtime::Task;
-
 inline constexpr database::UrlDialect kUrlDialect{"MySQL", {"mysql", "mariadb"}, "3306"};
 
 // The numbers of the errors that callers handle.

@@ -6,8 +6,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 class Component {
  public:
   virtual ~Component() = default;

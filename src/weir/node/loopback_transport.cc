@@ -6,8 +6,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 const runtime::Endpoint kSelf{"localhost", 0};

@@ -6,8 +6,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kSeedsWaitMax = 10s;

@@ -19,8 +19,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 // The lost nodes may have reached later epochs and offsets than the survivor knows. Broker epochs are offsets.

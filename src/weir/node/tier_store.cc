@@ -15,7 +15,6 @@ namespace weir::node {
 namespace {
 
 using metadata::StaticConfig;
-using runtime::Task;
 
 constexpr size_t kTierIdleConnectionsMax = 64;
 constexpr Duration kTierConnectTimeout = 3500ms;  // a shutdown may wait for it

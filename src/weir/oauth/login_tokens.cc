@@ -9,8 +9,6 @@
 
 namespace weir::oauth {
 
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kTokenBytesMax = 64 * 1024;  // more than any listener accepts

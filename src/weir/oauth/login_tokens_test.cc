@@ -12,8 +12,6 @@
 namespace weir::oauth {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kTokenLasts = 100s;
 
 struct TokenScript {

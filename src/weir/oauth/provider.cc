@@ -8,8 +8,6 @@
 
 namespace weir::oauth {
 
-using runtime::Task;
-
 bool is_provider_url(std::string_view url) {
   return url.starts_with("https://") || url.starts_with("http://") || url.starts_with("file:/");
 }

@@ -13,8 +13,6 @@
 
 namespace weir::pgwire {
 
-using runtime::Task;
-
 // The request context of a statement, and the token that cancels the call.
 struct CallContext {
   engine::RequestPtr request;

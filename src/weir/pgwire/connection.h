@@ -14,8 +14,6 @@
 
 namespace weir::pgwire {
 
-using runtime::Task;
-
 struct Message {
   char type = 0;  // 0: a startup message, which has no type
   Bytes fields;

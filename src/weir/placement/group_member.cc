@@ -18,8 +18,6 @@
 namespace weir::placement {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kMemberSessionTimeout = 6s;  // the shortest that brokers allow by default
 constexpr Duration kMemberSessionTimeoutMax = 30min;
 constexpr Duration kMemberHeartbeatInterval = 250ms;

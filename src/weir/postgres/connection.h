@@ -28,8 +28,6 @@
 
 namespace weir::postgres {
 
-using runtime::Task;
-
 // A value in text format; nullopt for NULL.
 using Value = std::optional<std::string>;
 using Row = std::vector<Value>;

@@ -11,7 +11,6 @@
 namespace weir::raft {
 
 using protocol::ApiKey;
-using runtime::Task;
 
 namespace {
 

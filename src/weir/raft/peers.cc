@@ -8,8 +8,6 @@
 
 namespace weir::raft {
 
-using runtime::Task;
-
 namespace {
 
 // Fetches wait at the leader and snapshot chunks are large, so both use their own connections and cannot delay a vote.

@@ -8,8 +8,6 @@
 
 namespace weir::raft {
 
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kApplyBytes = 1u << 20;         // per read

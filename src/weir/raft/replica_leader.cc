@@ -8,8 +8,6 @@
 
 namespace weir::raft {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kObserverSession = 5min;        // an observer is not listed after this long without a fetch

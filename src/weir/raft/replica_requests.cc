@@ -8,7 +8,6 @@
 namespace weir::raft {
 
 using protocol::ApiKey;
-using runtime::Task;
 
 namespace {
 

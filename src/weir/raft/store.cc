@@ -10,8 +10,6 @@
 
 namespace weir::raft {
 
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kScanBytes = 1u << 20;  // per read

@@ -14,8 +14,6 @@ class Consumer;
 
 namespace weir::registry {
 
-using runtime::Task;
-
 client::NewTopic new_schemas_topic();
 
 // Updates `known` to the ID of _schemas. Returns whether it has changed, so that a schema ID may stand for another schema.

@@ -124,3 +124,7 @@ inline Task<void> detail::TaskPromise<void>::get_return_object() noexcept {
 }
 
 }  // namespace weir::runtime
+
+namespace weir {
+using runtime::Task;
+}  // namespace weir

@@ -14,8 +14,6 @@
 
 namespace weir::s3 {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kListTimeout = 15s;  // shorter, because a statement waits for the first listing

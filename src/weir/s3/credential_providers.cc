@@ -12,8 +12,6 @@
 namespace weir::s3 {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kProviderTimeout = 10s;
 constexpr size_t kProviderBytesMax = 64 << 10;  // of a token file or a response
 

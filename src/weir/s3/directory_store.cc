@@ -14,8 +14,6 @@
 namespace weir::s3 {
 namespace {
 
-using runtime::Task;
-
 constexpr uint64_t kReadFileBytesMax = 256 << 20;
 constexpr char kLockDirectory[] = ".locks";
 constexpr uint32_t kLockFiles = 256;  // all processes must agree on it

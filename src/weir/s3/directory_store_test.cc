@@ -8,7 +8,6 @@
 namespace weir::s3 {
 namespace {
 
-using runtime::Task;
 using Names = std::vector<std::string>;
 
 struct ThreePieces final : ObjectSource {

@@ -8,8 +8,6 @@
 namespace weir::s3 {
 namespace {
 
-using runtime::Task;
-
 class S3Store final : public ObjectStore {
  public:
   S3Store(std::unique_ptr<Client> client, std::string prefix, std::string catalog_location)

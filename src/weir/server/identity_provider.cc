@@ -4,8 +4,6 @@
 
 namespace weir::server {
 
-using runtime::Task;
-
 IdentityProvider::IdentityProvider(const runtime::Environment& environment, std::shared_ptr<const auth::BearerRules> rules)
     : environment_(environment), rejections_(environment_.log), rules_(std::move(rules)), provider_(environment_) {}
 

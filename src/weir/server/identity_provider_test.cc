@@ -14,8 +14,6 @@
 namespace weir::server {
 namespace {
 
-using runtime::Task;
-
 std::string url_text(std::string_view bytes) { return base64url_encode(as_bytes(bytes)); }
 
 // A key set with a public key for which no private key is known.

@@ -22,8 +22,6 @@
 
 namespace weir::server {
 
-using runtime::Task;
-
 // The producer of a transaction, and the features of its request version.
 struct TransactionClient {
   std::string transactional_id;

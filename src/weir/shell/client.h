@@ -18,7 +18,6 @@ namespace weir::shell {
 
 using postgres::Connection;
 using postgres::ServerAddress;
-using runtime::Task;
 
 class Client {
  public:

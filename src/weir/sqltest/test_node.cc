@@ -10,8 +10,6 @@
 namespace weir::sqltest {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kOperationTimeMax = 5min;
 constexpr uint64_t kTestMemoryMax = uint64_t{1} << 30;
 constexpr size_t kListedFiringsMax = 50'000;  // an alert may discard older ones

@@ -20,8 +20,6 @@
 namespace weir::storage {
 namespace {
 
-using runtime::Task;
-
 // A segment can need a block more than the bytes that are written to it, and one for its extents.
 constexpr uint64_t kSegmentGrowthOverheadBytes = 8 << 10;
 

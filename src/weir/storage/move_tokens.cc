@@ -9,8 +9,6 @@
 
 namespace weir::storage {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kMovingFile = "moving";

@@ -14,8 +14,6 @@
 
 namespace weir::tier {
 
-using runtime::Task;
-
 // As in Kafka, a transfer runs at full speed, and the next one waits until the average is within the limit.
 class TransferRate {
  public:

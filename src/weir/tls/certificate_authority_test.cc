@@ -11,7 +11,6 @@ namespace {
 
 using runtime::SimNode;
 using runtime::SimWorld;
-using runtime::Task;
 using runtime::TaskGroup;
 
 const std::vector<std::string> kHostNames = {"localhost", "127.0.0.1"};

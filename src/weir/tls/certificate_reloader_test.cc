@@ -7,7 +7,6 @@ namespace {
 
 using runtime::SimNode;
 using runtime::SimWorld;
-using runtime::Task;
 using runtime::TaskGroup;
 using testing::ElementsAre;
 using testing::HasSubstr;

@@ -11,7 +11,6 @@ namespace {
 
 using runtime::SimNode;
 using runtime::SimWorld;
-using runtime::Task;
 using runtime::TaskGroup;
 using testing::HasSubstr;
 

@@ -12,7 +12,6 @@ namespace {
 using runtime::SimNode;
 using runtime::SimOptions;
 using runtime::SimWorld;
-using runtime::Task;
 using runtime::TaskGroup;
 using testing::AllOf;
 using testing::ElementsAre;

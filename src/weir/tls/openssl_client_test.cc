@@ -12,7 +12,6 @@
 namespace weir::tls {
 namespace {
 
-using runtime::Task;
 using runtime::TaskGroup;
 using testing::HasSubstr;
 

@@ -12,8 +12,6 @@
 namespace weir::tls {
 namespace {
 
-using runtime::Task;
-
 constexpr size_t kPieceBytes = 1 << 20;  // size of each write or read
 
 int connected_socket(uint16_t port) {

@@ -15,7 +15,6 @@
 namespace weir::alert {
 namespace {
 
-using runtime::Task;
 using Kind = SendOutcome::Kind;
 
 // The maximum number of messages in flight per alert, over all servers.

@@ -17,8 +17,6 @@
 namespace weir::alert {
 namespace {
 
-using runtime::Task;
-
 constexpr uint64_t kPasswordBytesMax = 16 << 10;  // an access token can have several KiB
 constexpr uint64_t kCaFileBytesMax = 2 << 20;
 constexpr size_t kMailsPerConnectionMax = 100;

@@ -17,7 +17,6 @@ namespace weir::cli {
 
 using client::Patience;
 using command::ClientContext;
-using runtime::Task;
 
 namespace {
 

@@ -15,8 +15,6 @@
 namespace weir::cli {
 namespace {
 
-using runtime::Task;
-
 constexpr std::string_view kHttpListenerOption = "weir.http.listener";
 constexpr std::string_view kDefaultHttpListener = "localhost:8080";
 constexpr uint16_t kUsualKafkaPort = 9092;

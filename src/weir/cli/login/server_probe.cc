@@ -14,8 +14,6 @@
 namespace weir::cli {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kServerTimeout = 10s;
 // PLAIN is last because it reveals the password to the server.
 constexpr std::string_view kMechanismsTried[] = {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"};

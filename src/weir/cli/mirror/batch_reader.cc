@@ -8,8 +8,6 @@
 
 namespace weir::cli {
 
-using runtime::Task;
-
 Task<Result<const record::BatchView*>> BatchReader::peek(Offset end) {
   while (!current_ && next_ < end) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, batches_.next());

@@ -10,8 +10,6 @@
 
 namespace weir::connect {
 
-using runtime::Task;
-
 KeyIndex::KeyIndex(const runtime::Environment& env, lake::Table& table, columnar::SchemaPtr schema, std::vector<size_t> key,
                    size_t memory_max, streams::SpillOptions spill)
     : env_(env), table_(table), schema_(std::move(schema)), key_(std::move(key)), memory_max_(memory_max), spiller_(spill) {}

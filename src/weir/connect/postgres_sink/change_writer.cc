@@ -13,7 +13,6 @@ namespace weir::connect {
 namespace {
 
 using postgres::QueryResult;
-using runtime::Task;
 
 // Each round applies at least one more link of each chain of changes that depend on each other.
 constexpr int kWriteOrderRoundsMax = 100;

@@ -16,7 +16,6 @@ namespace weir::console {
 namespace {
 
 using codec::JsonValue;
-using runtime::Task;
 
 // In the order of admin::ResetTarget::Kind.
 constexpr std::string_view kResetTargetNames[] = {"earliest", "latest", "time", "offset", "shift"};

@@ -10,8 +10,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kHistoryFileSuffix = ".history";

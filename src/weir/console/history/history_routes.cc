@@ -12,8 +12,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 namespace {
 
 constexpr int64_t kHistoryGapMs = 2 * History::kInterval / 1ms;

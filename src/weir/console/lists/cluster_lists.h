@@ -17,8 +17,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 class ClusterLists {
  public:
   explicit ClusterLists(client::Cluster& cluster) : cluster_(cluster) {}

@@ -5,8 +5,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 NodeSampler::NodeSampler(runtime::Environment& env, const NodeInfoSource& node) : env_(env), node_(node), tasks_(env.executor) {
   sample_node();
   tasks_.spawn(&NodeSampler::sample_every_second, this);

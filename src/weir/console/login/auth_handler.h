@@ -39,8 +39,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 // Handles requests after authentication.
 class AuthenticatedHandler {
  public:

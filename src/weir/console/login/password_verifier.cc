@@ -9,8 +9,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kRunSecretBytes = 32;

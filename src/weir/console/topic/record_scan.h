@@ -14,8 +14,6 @@
 
 namespace weir::console {
 
-using runtime::Task;
-
 inline constexpr size_t kPreviewBytes = 1000;
 
 // A key or value. It is JSON if it has a schema registry's prefix and can be decoded.

@@ -22,8 +22,6 @@
 
 namespace weir::coordinator::txn {
 
-using runtime::Task;
-
 // The marker of one transaction, for the partitions of one leader.
 struct Marker {
   Producer producer;

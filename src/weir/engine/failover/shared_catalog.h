@@ -19,8 +19,6 @@
 
 namespace weir::engine {
 
-using runtime::Task;
-
 class SharedCatalog {
  public:
   // `on_change` is called after latest() has changed.

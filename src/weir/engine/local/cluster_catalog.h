@@ -27,8 +27,6 @@
 
 namespace weir::engine {
 
-using runtime::Task;
-
 inline constexpr std::string_view kClaimsTopic = kSqlObjectsTopic;
 
 class ClusterCatalog {

@@ -31,8 +31,6 @@ class SchemaRegistries;
 
 namespace weir::engine {
 
-using runtime::Task;
-
 struct QueryOptions {
   size_t ready_max = 0;           // the query waits while more bytes than this are ready; 0 means no limit
   bool prefers_log_order = true;  // if false, unordered rows are returned as they are found

@@ -16,8 +16,6 @@
 
 namespace weir::engine {
 
-using runtime::Task;
-
 struct TopicSample;
 
 class TopicColumns {

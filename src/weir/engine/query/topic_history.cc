@@ -17,8 +17,6 @@
 namespace weir::engine {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kHistoryFetchTimeout = 30s;
 constexpr int32_t kHistoryFetchBytes = 1 << 20;
 constexpr int16_t kFetchByNameVersionMax = 12;

@@ -12,8 +12,6 @@
 namespace weir::engine {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kStableRangeTimeMax = 5s;
 constexpr int16_t kFetchWithTopicIds = 13;
 

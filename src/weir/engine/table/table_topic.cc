@@ -9,8 +9,6 @@
 namespace weir::engine {
 namespace {
 
-using runtime::Task;
-
 Task<Result<void>> check_existing_topic(client::Cluster* cluster, const RowTopic* spec, client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({spec->name}, patience));
   const auto partitions = found.empty() ? -1 : static_cast<int32_t>(found.front()->partitions.size());

@@ -11,8 +11,6 @@
 namespace weir::lake {
 namespace {
 
-using runtime::Task;
-
 constexpr char kVersionHintKey[] = "metadata/version-hint.text";
 
 int64_t latest_metadata_version(const std::vector<std::string>& names) {

@@ -13,8 +13,6 @@
 namespace weir::lake {
 namespace {
 
-using runtime::Task;
-
 constexpr Duration kCatalogConnectTimeout = 10s;
 constexpr Duration kCatalogLoginTimeout = 15s;  // shorter, because a statement waits for it
 constexpr Duration kCatalogRequestTimeout = 60s;

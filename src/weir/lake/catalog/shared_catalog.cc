@@ -10,7 +10,6 @@ namespace weir::lake {
 namespace {
 
 using codec::JsonWriter;
-using runtime::Task;
 
 std::string create_table_request(const std::string& name, const std::string& location, const TableMetadata& metadata) {
   JsonWriter json;

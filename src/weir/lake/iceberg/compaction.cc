@@ -7,8 +7,6 @@
 
 namespace weir::lake {
 
-using runtime::Task;
-
 namespace {
 
 constexpr size_t kFilesPerMergeMax = 1000;

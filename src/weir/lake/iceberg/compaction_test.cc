@@ -13,8 +13,6 @@
 namespace weir::lake {
 namespace {
 
-using runtime::Task;
-
 // Commit N adds the values N and -N, and deletes the negative value of the commit before it. It checks all rows first.
 Task<Result<void>> commit_next_pair(Table* table, int64_t done) {
   const TableLayout layout{{{{"n", {.kind = columnar::TypeKind::kBigint}}}}, std::nullopt};

@@ -7,8 +7,6 @@
 
 namespace weir::lake {
 
-using runtime::Task;
-
 void LiveFiles::on_rewritten(const std::set<FileNumber>& numbers) {
   for (const FileNumber number : numbers) {
     files_.at(number).targets.clear();

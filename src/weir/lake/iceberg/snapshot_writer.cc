@@ -6,8 +6,6 @@
 
 namespace weir::lake {
 
-using runtime::Task;
-
 namespace {
 
 void count_table_file(auto& by_content, const TableFile& file) {

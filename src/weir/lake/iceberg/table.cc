@@ -10,8 +10,6 @@
 
 namespace weir::lake {
 
-using runtime::Task;
-
 namespace {
 
 // In a shared table: the last snapshot in which Weir changed rows, and its last snapshot of any kind.

@@ -9,8 +9,6 @@
 
 namespace weir::lake {
 
-using runtime::Task;
-
 namespace {
 
 Error table_read_error(const Error& error, const std::string& path) {

@@ -14,8 +14,6 @@
 namespace weir::lake {
 namespace {
 
-using runtime::Task;
-
 constexpr TableLimits kSmallTableLimits{.buffered_bytes = 1, .file_bytes = 1, .snapshots = 3};
 
 TableLayout one_column_layout() { return {{{{"n", {.kind = columnar::TypeKind::kBigint}}}}, std::nullopt}; }

@@ -17,8 +17,6 @@
 namespace weir::metadata {
 namespace {
 
-using runtime::Task;
-
 // A controller that failed inside a transaction cannot complete it. This runs before there is a pending image.
 Task<Result<void>> abort_open_transaction(const ActivationContext& activation) {
   const std::vector<MetadataRecord> records{

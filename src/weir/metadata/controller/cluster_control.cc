@@ -8,8 +8,6 @@
 
 namespace weir::metadata {
 
-using runtime::Task;
-
 ClusterControl::ClusterControl(runtime::Environment& environment, WriteQueue& writes, PendingChanges& changes,
                                Duration session_timeout)
     : environment_(environment), writes_(writes), changes_(changes), sessions_(session_timeout) {}

@@ -11,8 +11,6 @@
 
 namespace weir::metadata {
 
-using runtime::Task;
-
 Task<void> run_periodic_elections(runtime::Environment& environment, WriteQueue& writes, PendingChanges& changes,
                                   runtime::StopToken stop) {
   runtime::Executor& executor = environment.executor;

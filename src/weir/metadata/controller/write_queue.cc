@@ -12,8 +12,6 @@
 namespace weir::metadata {
 namespace {
 
-using runtime::Task;
-
 constexpr size_t kChangeBytesMax = raft::Quorum::kBatchBytesMax / 2;  // of record values; leaves room for record headers
 
 // Groups `values` into as few batches as possible. An atomic change must fit in one.

@@ -15,8 +15,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 ListenerCertificates::Overrides ListenerCertificates::overrides_of(const metadata::ConfigMap& config, std::string_view listener) {
   Overrides overrides;
   for (const auto& [key, value] : config) {

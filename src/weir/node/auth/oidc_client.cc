@@ -7,8 +7,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 std::unexpected<Error> provider_unavailable(std::string_view url, const Error& why) {

@@ -5,8 +5,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 // A connection to another node. Requests that any broker can serve go to the local broker.

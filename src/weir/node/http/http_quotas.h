@@ -23,8 +23,6 @@ struct Services;
 
 namespace weir::node {
 
-using runtime::Task;
-
 class HttpQuotas final : public console::AuthenticatedHandler {
  public:
   static constexpr Duration kWaitMax = std::chrono::seconds(5);           // shorter than typical client timeouts

@@ -6,7 +6,6 @@
 namespace weir::node {
 
 using metadata::kConsoleStatePrefix;
-using runtime::Task;
 
 Task<Result<MetadataState::Values>> MetadataState::load() {
   Values values;

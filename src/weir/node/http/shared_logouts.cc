@@ -6,8 +6,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 constexpr int8_t kSet = 0;

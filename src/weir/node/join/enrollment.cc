@@ -21,8 +21,6 @@
 namespace weir::node {
 namespace {
 
-using runtime::Task;
-
 constexpr size_t kSharedFileBytesMax = 64 << 10;
 constexpr Duration kEnrollmentTimeout = 10s;
 constexpr Duration kEnrollmentRetryPause = 250ms;

@@ -9,8 +9,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kIncarnationFile = "weir-incarnation";

@@ -25,7 +25,6 @@ using protocol::DescribeQuorumResponse;
 using rpc::ConnectionPtr;
 using rpc::Patience;
 using runtime::Endpoint;
-using runtime::Task;
 
 constexpr Duration kAddressTimeout = 5s;
 constexpr Duration kPauseBetweenRounds = 250ms;

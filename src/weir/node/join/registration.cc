@@ -10,7 +10,6 @@ namespace weir::node {
 
 using protocol::BrokerRegistrationRequest;
 using protocol::BrokerRegistrationResponse;
-using runtime::Task;
 
 namespace {
 

@@ -16,8 +16,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kProbeTimeout = 2s;

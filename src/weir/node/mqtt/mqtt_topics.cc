@@ -4,8 +4,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 void MqttTopics::add(std::string_view name) {
   if (env_.executor.now() >= refresh_at_) {
     seen_.clear();

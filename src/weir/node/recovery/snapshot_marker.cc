@@ -11,8 +11,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 // NOLINTBEGIN(misc-use-internal-linkage): FieldWriter and FieldReader find these by argument-dependent lookup
 void visit_fields(auto& field, SnapshotMarker::Topic& topic) {
   field("id", topic.id);

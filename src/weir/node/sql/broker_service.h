@@ -17,8 +17,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 class BrokerService {
  public:
   // Both arguments must outlive the service.

@@ -18,8 +18,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 // A node becomes ready before its views are recovered, so calls may arrive during start(). Such calls wait until startup
 // completes. Calls are made through CallerEngine.
 class EngineHost {

@@ -15,8 +15,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 // Larger than the largest statement, because an audit entry contains its statement.
 inline constexpr size_t kLinkFrameBytesMax = 128 << 20;
 

@@ -12,8 +12,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 class SqlSupervisor;
 
 class RemoteEngine final : public console::EngineReader {

@@ -19,8 +19,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 class StateDisk final : public runtime::Disk, public runtime::TemporaryFileFactory {
  public:
   // `reserve_bytes` is storage::LogManagerOptions::disk_reserve_bytes. The services of `underlying` outlive the disk and its

@@ -13,7 +13,6 @@ namespace weir {
 namespace {
 
 using runtime::Environment;
-using runtime::Task;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::StartsWith;

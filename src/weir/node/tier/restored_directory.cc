@@ -19,8 +19,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 constexpr std::string_view kRestoreMarker = "weir-tier-restore-incomplete";

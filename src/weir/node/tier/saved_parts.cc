@@ -13,8 +13,6 @@
 
 namespace weir::node {
 
-using runtime::Task;
-
 namespace {
 
 constexpr uint64_t kSavedSqlBytesMax = uint64_t{128} << 20;

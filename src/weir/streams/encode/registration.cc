@@ -12,8 +12,6 @@
 namespace weir::streams {
 namespace {
 
-using runtime::Task;
-
 // The schema is null if the subject does not exist and may be created.
 Task<Result<RegisteredSchema>> latest_for_table(SchemaRegistries* registries, RegistryLocation registry, std::string subject,
                                                 bool is_required, client::Patience patience) {

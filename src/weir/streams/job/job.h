@@ -40,8 +40,6 @@ class WorkerPool;
 
 namespace weir::streams {
 
-using runtime::Task;
-
 inline constexpr size_t kEpochRowsMax = 65'536;
 inline constexpr size_t kEpochBytesMax = 8 << 20;
 inline constexpr Duration kEpochTimeMax = 50ms;

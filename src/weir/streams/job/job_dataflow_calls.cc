@@ -23,8 +23,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // A handoff costs two thread wakeups, so less work than this stays on the shard.

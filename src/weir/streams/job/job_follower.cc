@@ -10,8 +10,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // A takeover does not wait for spilling, unless it has to read more than this.

@@ -12,8 +12,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 class JobInputs::Input final : public Dataflow, private ViewObserver, private JobListener {
  public:
   Input(JobInputs& inputs, ViewLayout layout, NeededRows needed) : inputs_(inputs), copy_(std::move(layout), std::move(needed)) {}

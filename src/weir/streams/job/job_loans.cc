@@ -12,8 +12,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // Fewer rows than these take less than a millisecond on the shard.

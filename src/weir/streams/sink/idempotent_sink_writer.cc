@@ -10,7 +10,6 @@
 namespace weir::streams {
 
 using client::Patience;
-using runtime::Task;
 
 namespace {
 

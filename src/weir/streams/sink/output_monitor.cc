@@ -10,8 +10,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // A partition without a leader delays the others for this long.

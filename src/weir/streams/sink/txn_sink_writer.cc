@@ -15,7 +15,6 @@ namespace weir::streams {
 
 using client::Patience;
 using client::TransactionState;
-using runtime::Task;
 
 namespace {
 

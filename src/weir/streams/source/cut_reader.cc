@@ -5,8 +5,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 CutReader::CutReader(client::Cluster& cluster, std::string topic, std::optional<History> history)
     : cluster_(cluster),
       topic_(std::move(topic)),

@@ -13,8 +13,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 SourceFeed::SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition>& sources, const std::vector<Read>& reads,
                        std::vector<SourceWatermark>& watermarks, bool is_stored)
     : readers_(readers), sources_(sources), watermarks_(watermarks) {

@@ -7,8 +7,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 std::string resume_position_text(const ResumePosition& from) {

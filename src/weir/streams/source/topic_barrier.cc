@@ -5,8 +5,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 bool TopicBarrier::pass(MonoTime time) {
   if (complete_before_ > time) return true;
   wanted_ = std::max(wanted_, time);

@@ -12,8 +12,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 constexpr Duration kUnreadablePollInterval = 20ms;

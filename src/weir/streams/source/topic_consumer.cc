@@ -13,7 +13,6 @@
 namespace weir::streams {
 
 using client::Start;
-using runtime::Task;
 
 namespace {
 

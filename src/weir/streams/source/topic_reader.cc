@@ -16,8 +16,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // The work that one thread decodes in one round: a few milliseconds.

@@ -10,8 +10,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // Compares the positions of two readers, summed over the partitions.

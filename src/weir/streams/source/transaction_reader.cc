@@ -16,8 +16,6 @@
 namespace weir::streams {
 namespace {
 
-using runtime::Task;
-
 // Performs no I/O.
 class TransactionCuts {
  public:

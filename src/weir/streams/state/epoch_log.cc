@@ -9,7 +9,6 @@
 namespace weir::streams {
 
 using runtime::OpenMode;
-using runtime::Task;
 
 namespace {
 

@@ -15,7 +15,6 @@ using runtime::Environment;
 using runtime::LoseUnsynced;
 using runtime::SimNode;
 using runtime::SimWorld;
-using runtime::Task;
 
 constexpr const char* kDir = "/state";
 constexpr size_t kImageBytes = 64;  // a new file every few epochs

@@ -9,8 +9,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // The first position at which a frame may begin that was written when an epoch after `epoch` was durable, or bytes.size(). The

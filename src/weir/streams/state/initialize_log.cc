@@ -11,8 +11,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 Task<Result<void>> add_renamed_frame(LogInitializer* to, SharedBytes body, const LogRenames* renames) {

@@ -8,8 +8,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 // The limits of one append.

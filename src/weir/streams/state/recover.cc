@@ -15,7 +15,6 @@ namespace weir::streams {
 
 using runtime::File;
 using runtime::OpenMode;
-using runtime::Task;
 
 namespace {
 

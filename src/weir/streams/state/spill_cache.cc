@@ -13,8 +13,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 constexpr const char* kSavedCacheDir = "/spilled";

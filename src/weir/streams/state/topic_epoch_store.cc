@@ -11,8 +11,6 @@
 
 namespace weir::streams {
 
-using runtime::Task;
-
 namespace {
 
 constexpr uint8_t kOwnershipFrameVersion = 1;

@@ -10,8 +10,6 @@
 
 namespace weir::tier {
 
-using runtime::Task;
-
 // Returns `wanted`, or if that is empty, the only cluster in the store. Errors: kNotFound, kInvalidArgument (there are several).
 Task<Result<std::string>> find_cluster_id(s3::ObjectStore& store, std::string wanted);
 

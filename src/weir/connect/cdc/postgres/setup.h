@@ -18,8 +18,6 @@
 
 namespace weir::connect::cdc {
 
-using runtime::Task;
-
 struct ServerState {
   int64_t major_version = 0;
   std::string database_oid;
