@@ -8,7 +8,6 @@
 #include <optional>
 
 #include <fmt/core.h>
-#include <netinet/in.h>
 
 namespace weir::http {
 namespace {
@@ -114,16 +113,8 @@ bool OutboundRules::lists_endpoint(std::string_view host, uint16_t port) const {
   return std::find(endpoints_.begin(), endpoints_.end(), fmt::format("{}:{}", plain_host(host), port)) != endpoints_.end();
 }
 
-std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address) const {
-  IpAddress address;
-  if (to.sa_family == AF_INET) {
-    address = IpAddress::from_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
-  } else if (to.sa_family == AF_INET6) {
-    address = IpAddress::from_ipv6(&reinterpret_cast<const sockaddr_in6&>(to).sin6_addr);
-  } else {
-    return "unsupported address family: expected IPv4 or IPv6";
-  }
-  address = unpacked(address);
+std::string OutboundRules::denial_reason(const IpAddress& to, std::string_view host, uint16_t port, bool is_local_address) const {
+  const IpAddress address = unpacked(to);
   const std::string shown = address.text();
   if (lists_endpoint(shown, port)) return {};
   if (is_in(address, kMetadata)) {

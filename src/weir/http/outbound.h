@@ -17,8 +17,6 @@
 #include "weir/base/error.h"
 #include "weir/base/ip_address.h"
 
-struct sockaddr;
-
 namespace weir::http {
 
 class OutboundRules {
@@ -27,7 +25,7 @@ class OutboundRules {
   static Result<OutboundRules> parse(std::string_view text);
   // Returns an empty string if connecting to `to` is allowed, and otherwise the reason. `host` and `port` are the requested
   // endpoint. `is_local_address` marks an address of this machine, which always counts as loopback.
-  std::string denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address = false) const;
+  std::string denial_reason(const IpAddress& to, std::string_view host, uint16_t port, bool is_local_address = false) const;
   bool lists_endpoint(std::string_view host, uint16_t port) const;
 
  private:

@@ -7,6 +7,8 @@
 
 #include "weir/http/outbound.h"
 
+struct sockaddr;
+
 namespace weir::http {
 
 // Returns an unconnected socket for `to`, or -1 with the reason in `denial_reason`. `host` is the name that resolved to the

@@ -1,11 +1,12 @@
 // Tests the rules on addresses as values. No connection is opened.
 #include "weir/http/outbound.h"
+#include "weir/http/outbound_socket.h"
 
 #include <cstring>
 
-#include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <ifaddrs.h>
 #include <netinet/in.h>
 
 namespace weir::http {
@@ -19,19 +20,22 @@ struct AddressCheck {
   explicit AddressCheck(std::string_view text) : rules(*OutboundRules::parse(text)) {}
   std::string operator()(const std::string& address, std::string_view host = "hooks.example", uint16_t port = 443,
                          bool is_local_address = false) const {
-    sockaddr_storage storage{};
-    if (address.find(':') == std::string::npos) {
-      auto& ipv4 = reinterpret_cast<sockaddr_in&>(storage);
-      ipv4.sin_family = AF_INET;
-      EXPECT_EQ(::inet_pton(AF_INET, address.c_str(), &ipv4.sin_addr), 1) << address;
-    } else {
-      auto& ipv6 = reinterpret_cast<sockaddr_in6&>(storage);
-      ipv6.sin6_family = AF_INET6;
-      EXPECT_EQ(::inet_pton(AF_INET6, address.c_str(), &ipv6.sin6_addr), 1) << address;
-    }
-    return rules.denial_reason(reinterpret_cast<const sockaddr&>(storage), host, port, is_local_address);
+    return rules.denial_reason(IpAddress::parse(address).value(), host, port, is_local_address);
   }
 };
+
+// Property: an address of this machine counts as loopback in both of its forms. Fails if the families are compared first.
+TEST(OutboundRules, own_addresses_in_ipv6_form) {
+  const OutboundRules rules = *OutboundRules::parse("public,private,link-local");
+  ifaddrs* first = nullptr;
+  ASSERT_EQ(::getifaddrs(&first), 0);
+  for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
+    const std::string own = IpAddress::from_ipv4(&reinterpret_cast<const sockaddr_in*>(one->ifa_addr)->sin_addr).text();
+    EXPECT_THAT(outbound_denial_reason(rules, "::ffff:" + own, "hooks.example", 443), HasSubstr("loopback")) << own;
+  }
+  ::freeifaddrs(first);
+}
 
 // Property: each class of address needs its own rule. Fails if a range has the wrong prefix length, or a new one counts as
 // public.
