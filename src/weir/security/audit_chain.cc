@@ -21,7 +21,8 @@ constexpr std::string_view kDone = "done";
 std::string utc_text(TimestampMs at) {
   const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(at)};
   const auto second = std::chrono::floor<std::chrono::seconds>(time);
-  return fmt::format("{:%FT%T}.{:03}Z", second, (time - second).count());
+  // fmt would write a time point in the local time zone.
+  return fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(second.time_since_epoch().count()), (time - second).count());
 }
 
 }  // namespace

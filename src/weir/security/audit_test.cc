@@ -1,3 +1,6 @@
+#include <cstdlib>
+#include <ctime>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -36,6 +39,8 @@ std::vector<std::string> errors_in(const std::vector<std::string>& records) {
 
 // Property: parsing a record returns the fields that were written. Fails if a string is lost or corrupts the JSON.
 TEST(AuditChain, a_record_round_trips) {
+  ::setenv("TZ", "JST-9", 1);  // the times are in UTC in every time zone
+  ::tzset();
   const std::string value = three_records().front();
   const Result<AuditRecord> record = parse_audit_record(value);
   ASSERT_TRUE(record.has_value());
