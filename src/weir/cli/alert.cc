@@ -8,6 +8,7 @@
 #include "weir/base/text.h"
 #include "weir/cli/any_command.h"
 #include "weir/codec/json_members.h"
+#include "weir/codec/percent.h"
 #include "weir/command/node_client.h"
 #include "weir/command/terminal_output.h"
 
@@ -115,7 +116,7 @@ void print_lines(std::string_view text) {
 
 Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   std::string target = fmt::format("/api/firings?limit={}", args.limit);
-  if (args.name) target += "&alert=" + *args.name;
+  if (args.name) target += "&alert=" + codec::percent_encoded(*args.name);
   WEIR_CO_TRY(const codec::JsonValue response, co_await node.get(target));
   // A node of release 0.3.0 rejects this kind.
   const Result<codec::JsonValue> waiting = co_await node.get(target + "&kind=input");
@@ -128,6 +129,8 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
     co_return Result<void>();
   }
   const codec::JsonValue* const firings = response.field("firings");
+  if (firings == nullptr)
+    co_return fail(ErrorCode::kInvalidArgument, "the response has no firings; check that --url is a Weir node");
   Table table({"ID", "ALERT", "STATE", "APPEARED", "ROW"});
   for (const codec::JsonValue& firing : firings->items) {
     table.add({text_of_field(firing, "id"), text_of_field(firing, "alert"), listed_state(firing),

@@ -1,11 +1,9 @@
 #include "weir/command/client_file.h"
 
-#include <algorithm>
-#include <cstdint>
-
 #include <fmt/format.h>
 
 #include "weir/auth/jaas.h"
+#include "weir/base/utf8.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::command {
@@ -13,21 +11,12 @@ namespace {
 
 constexpr size_t kPasswordFileMax = 64 << 10;
 
-// Removes the first UTF-8 character from `text` and returns its code point.
-uint32_t take_code(std::string_view& text) {
-  const auto first = static_cast<unsigned char>(text.front());
-  const size_t size = first < 0x80 ? 1 : first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-  uint32_t code = size == 1 ? first : first & (0x7FU >> size);
-  for (size_t i = 1; i < size && i < text.size(); ++i) code = code << 6 | (static_cast<unsigned char>(text[i]) & 0x3FU);
-  text.remove_prefix(std::min(size, text.size()));
-  return code;
-}
-
 // Escapes a value for a properties file. Java reads such files as Latin-1, so non-ASCII characters become \u escapes.
 std::string property_value(std::string_view text) {
   std::string escaped;
   while (!text.empty()) {
-    const uint32_t code = take_code(text);
+    const auto [code, bytes, is_valid] = first_character(text);
+    text.remove_prefix(bytes);
     if (code == '\\') {
       escaped += "\\\\";
     } else if (code == '\n') {

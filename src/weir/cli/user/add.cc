@@ -99,7 +99,7 @@ struct LoginListener {
 LoginListener login_listener_in(const admin::Options& options) {
   for (const std::string_view wanted : {"SASL_SSL", "SASL_PLAINTEXT"}) {
     for (const auto& [name, protocol, address] : admin::listeners_of(options, "advertised.listeners")) {
-      if (name == wanted || protocol == wanted) return {std::string(wanted), std::string(address), std::string(name)};
+      if (protocol == wanted) return {std::string(wanted), std::string(address), std::string(name)};
     }
   }
   return {};
