@@ -59,13 +59,13 @@ SELECT random(1);
 --> error: function random(integer) does not exist
 -- ours
 CREATE VIEW sample AS SELECT id FROM events WHERE random() < 0.5;
---> error: random() can only be used in ad hoc queries
+--> error: random() can only be used in ad hoc queries and endpoints
 CREATE DASHBOARD sample (number 'Luck' AS SELECT random());
---> error: random() can only be used in ad hoc queries
+--> error: random() can only be used in ad hoc queries and endpoints
 CREATE TABLE sample (r float8 DEFAULT random());
---> error: invalid default for column "r": random() can only be used in ad hoc queries
+--> error: invalid default for column "r": random() can only be used in ad hoc queries and endpoints
 CREATE SOURCE sample (a int, r AS random()) WITH (topic = 'sample');
---> error: random() can only be used in ad hoc queries
+--> error: random() can only be used in ad hoc queries and endpoints
 SELECT (SELECT random() + shopper) FROM events;
 --> error: random() is not supported in a correlated subquery
 SELECT 1 FROM events LEFT JOIN shoppers ON random() < 0.5;

@@ -117,12 +117,12 @@ CREATE FUNCTION half(integer) RETURNS integer RETURN 0;
 DROP FUNCTION half;
 --> error: cannot drop function half(numeric) because view halves depends on it
 CREATE VIEW wrong AS SELECT dice_differ() FROM events;
---> error: function dice_differ(), which calls random(), can only be used in ad hoc queries
+--> error: function dice_differ(), which calls random(), can only be used in ad hoc queries and endpoints
 CREATE FUNCTION this_year() RETURNS int RETURN extract(year FROM now());
 SELECT this_year() = extract(year FROM now());
 --> t
 CREATE MATERIALIZED VIEW wrong AS SELECT id FROM events WHERE id < this_year();
---> error: function this_year() reads the current time, so it can only be used in ad hoc queries
+--> error: function this_year() reads the current time, so it cannot be used in a continuous query
 CREATE TABLE wrong (a int DEFAULT answer());
 --> error: invalid default for column "a": user-defined functions are not supported in DEFAULT
 DROP VIEW halves;

@@ -98,7 +98,7 @@ constexpr Mistake kMistakes[] = {
      "use count(*) to count rows"},
     {"CREATE MATERIALIZED VIEW v AS SELECT »now() FROM events", "a view cannot use the current time here",
      "use the event time column, or compare it in WHERE or HAVING: at > now() - INTERVAL '5 minutes'"},
-    {"CREATE VIEW v AS SELECT »random() FROM events", "random() can only be used in ad hoc queries",
+    {"CREATE VIEW v AS SELECT »random() FROM events", "random() can only be used in ad hoc queries and endpoints",
      "sample by a column, as in WHERE user_id % 100 = 0"},
     {"SELECT * FROM carts ORDER BY items FETCH FIRST 3 ROWS »WITH TIES", "FETCH ... WITH TIES is not supported",
      "use ONLY, or filter on rank() OVER (ORDER BY ...) in a subquery"},

@@ -99,6 +99,7 @@ struct PlannerRules {
   bool rejects_outer_aggregates = version >= 2;       // an aggregate of only the outer query's columns
   bool checks_function_join_constant = version >= 2;  // a LEFT JOIN with a function rejects ON false and ON NULL
   bool rejects_mixed_array_values = version >= 4;     // an array and jsonb in one column of VALUES
+  bool checks_set_order_position = version >= 7;      // one that overflows, in the ORDER BY of UNION or VALUES
   // A stored function stays valid if a later version has a built-in function of the same name.
   bool reserves_function_names = version == kPlannerVersion;
 };

@@ -166,8 +166,10 @@ Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<Expression
     return make_json_subscript(arguments[0], arguments[1]);
   const bool is_age_now = name == "age" && arguments.size() == 1;
   if (is_age_now || std::find(std::begin(kVolatile), std::end(kVolatile), name) != std::end(kVolatile)) {
-    return fail(SqlState::kFeatureNotSupported,
-                fmt::format("nondeterministic function {} is not allowed in views; use a column of the event instead", name));
+    return fail(
+        SqlState::kFeatureNotSupported,
+        fmt::format("nondeterministic function {} is not allowed in views or functions; use a column of the event instead",
+                    name));
   }
   if (const ArrayFunction* const function = find_array_function(name, arguments)) {
     WEIR_TRY(ExpressionPtr made, make_array_call(*function, std::move(arguments)));

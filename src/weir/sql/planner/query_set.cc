@@ -224,6 +224,7 @@ Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role
     size_t column = result.visible;
     if (expr.kind == Expr::Kind::kNumber) {
       const std::string& written = expr.words[0].text;
+      if (rules().checks_set_order_position) column = 0;
       std::from_chars(written.data(), written.data() + written.size(), column);
       if (--column >= result.visible) {
         return text_.error_at(expr.at, SqlState::kInvalidColumnReference,

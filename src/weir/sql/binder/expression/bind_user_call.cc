@@ -94,7 +94,8 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
         function == nullptr ? name.text + "()" : fmt::format("function {}, which calls random(),", (*callee)->name);
     const std::string_view hint =
         is_uuid ? "derive a UUID from a unique text: md5(text)::uuid" : "sample by a column, as in WHERE user_id % 100 = 0";
-    if (scope->use() != FunctionScope::Use::kAdHoc) return reject(subject + " can only be used in ad hoc queries", hint);
+    if (scope->use() != FunctionScope::Use::kAdHoc)
+      return reject(subject + " can only be used in ad hoc queries and endpoints", hint);
     if (context_ == nullptr && !is_inserted && clause_ != kFunctionBodyClause)
       return reject(fmt::format("{} is not supported in {}", subject, clause_));
   }
@@ -103,7 +104,7 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
     return reject(fmt::format("user-defined functions are not supported in {}", clause_));
   const bool is_continuous = scope->use() == FunctionScope::Use::kStored || scope->use() == FunctionScope::Use::kSubscription;
   if (function != nullptr && function->reads_clock && is_continuous) {
-    return reject(fmt::format("function {} reads the current time, so it can only be used in ad hoc queries", (*callee)->name),
+    return reject(fmt::format("function {} reads the current time, so it cannot be used in a continuous query", (*callee)->name),
                   "compare with now() directly in WHERE or HAVING");
   }
   WEIR_TRY(const ExpressionPtr result,
