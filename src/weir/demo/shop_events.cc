@@ -13,7 +13,7 @@ constexpr std::string_view kThings[] = {"kettle",  "lamp",   "tent",   "chair", 
 constexpr std::string_view kSeries[] = {"I", "II", "III", "IV", "V"};
 constexpr std::string_view kPages[] = {"search", "home", "offers", "mail"};
 
-// A product's price never changes: 1.99 to 399.99.
+// A product's price never changes: 0.99 to 399.99.
 uint32_t price_of(uint32_t product) {
   uint64_t state = product;
   return static_cast<uint32_t>(split_mix(state) % 400) * 100 + 199 - 100;

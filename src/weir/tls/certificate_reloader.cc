@@ -38,8 +38,8 @@ runtime::Task<Result<Material>> CertificateReloader::read() {
   co_return found;
 }
 
-// Builds a context from seen_. If the override certificate is invalid, falls back to the previous one, and then to the node's
-// own.
+// Builds a context from last_material_. If the override certificate is invalid, falls back to the previous one, and then to the
+// node's own.
 runtime::Task<Result<void>> CertificateReloader::activate(bool is_new) {
   Result<ContextRef> made = co_await make(last_material_.get());
   was_rejected_ = !made;  // retried later: it may not be valid yet

@@ -63,7 +63,7 @@ class CertificateReloader {
   Bytes active_override_;       // the override certificate in use; empty if none
   std::string override_error_;  // the last error from reading the override certificate
   std::string logged_error_;    // the logged read error, while it persists
-  bool was_rejected_ = false;   // seen_ was invalid
+  bool was_rejected_ = false;   // last_material_ was invalid
   runtime::Semaphore busy_{1};  // serializes check() and reconfigure()
   uint64_t reloads_ = 0;
   uint64_t rejections_ = 0;

@@ -179,13 +179,13 @@ DeliveryOutcome outcome_of(const FiringRecord& record, size_t message) {
   return {record.deliveries.size() == 1 ? worst : kUnknown, at};
 }
 
-// A firing must get the same ID after a retry, a crash or a replay, so this hash must never change.
 bool began_cooldown(const Firing& firing) {
   using enum Firing::State;
   constexpr Firing::State kWithoutCooldown[] = {kWaiting, kCancelled, kMissed, kSilenced, kWithdrawn};
   return firing.kind == Firing::Kind::kFiring && std::ranges::count(kWithoutCooldown, firing.state) == 0;
 }
 
+// A firing must get the same ID after a retry, a crash or a replay, so this hash must never change.
 uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared) {
   uint64_t id = 0xcbf29ce484222325;
   const auto add = [&](std::string_view bytes) {

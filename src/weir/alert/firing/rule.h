@@ -33,7 +33,7 @@ struct KeyState {
 enum class KeyEvent : uint8_t {
   kRowAdded,      // the key has more rows than before; an update is not an event
   kRowsRemoved,   // the key has no more rows
-  kTimerExpired,  // event time has reached `ends`
+  kTimerExpired,  // event time has reached `expires_at`
 };
 
 enum class KeyAction : uint8_t { kNothing, kWait, kCancel, kFire, kEndCooldown };
