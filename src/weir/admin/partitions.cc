@@ -1,7 +1,6 @@
 #include "weir/admin/partitions.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 
 #include "weir/protocol/list_offsets.h"

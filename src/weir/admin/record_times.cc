@@ -1,7 +1,6 @@
 #include "weir/admin/record_times.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "weir/admin/transaction_outcomes.h"
 #include "weir/record/batches.h"

@@ -1,7 +1,5 @@
 #include "weir/auth/signature.h"
 
-#include <memory>
-
 #include <fmt/format.h>
 #include <openssl/core_names.h>
 #include <openssl/ecdsa.h>

@@ -1,7 +1,6 @@
 #include "weir/backup/manifest.h"
 
 #include <limits>
-#include <utility>
 
 #include <fmt/format.h>
 

@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
-#include "weir/bench/bench_command.h"
 #include "weir/bench/bench_topic.h"
 #include "weir/bench/broker_watch.h"
 #include "weir/bench/reader.h"

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
-#include "weir/codec/csv_converter.h"
 #include "weir/codec/text_decoder.h"
 #include "weir/intake/json_scan.h"
 #include "weir/intake/record_array.h"

@@ -5,7 +5,6 @@
 #include "weir/client/admin_brokers.h"
 #include "weir/protocol/add_offsets_to_txn.h"
 #include "weir/protocol/add_partitions_to_txn.h"
-#include "weir/protocol/end_txn.h"
 #include "weir/protocol/init_producer_id.h"
 #include "weir/protocol/txn_offset_commit.h"
 

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/client/admin_groups.h"
 #include "weir/command/partition_list.h"
 #include "weir/command/words.h"
 

@@ -1,7 +1,6 @@
 #include "weir/coordinator/lag_metrics.h"
 
 #include <algorithm>
-#include <string>
 #include <utility>
 #include <vector>
 

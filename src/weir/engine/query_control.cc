@@ -1,7 +1,6 @@
 #include "weir/engine/query_control.h"
 
 #include <optional>
-#include <string>
 #include <utility>
 
 #include <fmt/core.h>

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <deque>
-#include <optional>
-#include <vector>
 
 #include <fmt/core.h>
 

@@ -1,7 +1,6 @@
 #include "weir/mqtt/packet.h"
 
 #include <initializer_list>
-#include <string_view>
 
 #include <fmt/core.h>
 

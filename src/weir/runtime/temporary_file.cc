@@ -1,7 +1,5 @@
 #include "weir/runtime/temporary_file.h"
 
-#include <string>
-
 namespace weir::runtime {
 namespace {
 

@@ -7,7 +7,6 @@
 
 #include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
-#include "weir/codec/json.h"
 #include "weir/codec/json_members.h"
 
 namespace weir::security {

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <clocale>
 #include <cstdio>
-#include <string_view>
 
 #include <histedit.h>
 

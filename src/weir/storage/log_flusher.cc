@@ -1,6 +1,5 @@
 #include "weir/storage/log_flusher.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "weir/base/assert.h"

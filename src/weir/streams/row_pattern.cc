@@ -1,7 +1,6 @@
 #include "weir/streams/row_pattern.h"
 
 #include <algorithm>
-#include <string_view>
 
 #include <fmt/core.h>
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstring>
 #include <map>
-#include <span>
 #include <utility>
 
 #include <fmt/core.h>

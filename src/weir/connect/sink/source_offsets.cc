@@ -1,7 +1,6 @@
 #include "weir/connect/sink/source_offsets.h"
 
 #include <algorithm>
-#include <vector>
 
 #include <fmt/core.h>
 

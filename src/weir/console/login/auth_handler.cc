@@ -8,7 +8,6 @@
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
-#include "weir/codec/json_writer.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 

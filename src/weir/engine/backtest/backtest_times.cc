@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "weir/alert/tick_rows.h"
 #include "weir/columnar/time/session_zone.h"

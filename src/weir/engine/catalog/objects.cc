@@ -1,7 +1,6 @@
 #include "weir/engine/catalog/objects.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>

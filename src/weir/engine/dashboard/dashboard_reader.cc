@@ -14,7 +14,6 @@
 #include "weir/engine/query/view_pins.h"
 #include "weir/runtime/stop_forwarder.h"
 #include "weir/sql/binder/statement/statements.h"
-#include "weir/sql/dashboard.h"
 
 namespace weir::engine {
 namespace {

@@ -1,7 +1,6 @@
 #include "weir/engine/ddl/change_text.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "weir/engine/planning.h"

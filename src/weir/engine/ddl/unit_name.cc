@@ -1,7 +1,6 @@
 #include "weir/engine/ddl/unit_name.h"
 
 #include <algorithm>
-#include <vector>
 
 #include <fmt/format.h>
 

@@ -1,7 +1,6 @@
 #include "weir/engine/failover/job_reports.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 

@@ -6,7 +6,6 @@
 
 #include "weir/client/reaction.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/runtime/task_group.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"

@@ -1,7 +1,6 @@
 #include "weir/engine/system/system_views.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 #include <utility>
 

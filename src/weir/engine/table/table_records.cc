@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "weir/client/produce.h"
-#include "weir/client/producer.h"
 #include "weir/columnar/expression/volatile.h"
 #include "weir/record/builder.h"
 #include "weir/sql/table_alteration.h"

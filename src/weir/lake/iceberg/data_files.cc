@@ -1,6 +1,5 @@
 #include "weir/lake/iceberg/data_files.h"
 
-#include <map>
 #include <utility>
 
 #include <fmt/core.h>

@@ -2,7 +2,6 @@
 #include "weir/schema/json/json_schema.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <fmt/core.h>

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <set>
 #include <utility>
-#include <vector>
 
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"

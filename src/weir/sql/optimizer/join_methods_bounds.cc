@@ -1,7 +1,6 @@
 #include "weir/sql/optimizer/join_methods_bounds.h"
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <optional>
 #include <string_view>

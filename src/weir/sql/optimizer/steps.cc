@@ -1,11 +1,9 @@
 #include "weir/sql/optimizer/steps.h"
 
-#include <algorithm>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "weir/base/assert.h"
 #include "weir/sql/optimizer/join_conditions.h"
 #include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/planner/columns.h"

@@ -23,9 +23,7 @@ namespace weir::sql {
 namespace {
 
 using streams::Closing;
-using streams::PlanNode;
 using streams::PlanProperties;
-using streams::PlanPtr;
 using streams::WindowOutput;
 
 // The maximum number of windows into which a row is copied.

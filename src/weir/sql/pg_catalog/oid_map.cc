@@ -1,7 +1,6 @@
 #include "weir/sql/pg_catalog/oid_map.h"
 
 #include <algorithm>
-#include <set>
 
 #include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"

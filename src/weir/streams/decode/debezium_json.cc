@@ -3,7 +3,6 @@
 #include <charconv>
 
 #include "weir/base/text.h"
-#include "weir/codec/json.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/schema/value_text.h"
 #include "weir/streams/decode/change_event.h"

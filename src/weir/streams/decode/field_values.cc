@@ -6,7 +6,6 @@
 #include <cmath>
 #include <cstring>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 

@@ -1,7 +1,6 @@
 #include "weir/streams/decode/version_reader.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 
 #include <fmt/core.h>

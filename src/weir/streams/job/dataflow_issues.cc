@@ -1,7 +1,6 @@
 #include "weir/streams/job/dataflow_issues.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "weir/base/endian.h"
 #include "weir/streams/job/unreadable_keys.h"

@@ -1,7 +1,6 @@
 #include "weir/streams/job/job_inputs.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"

@@ -1,8 +1,6 @@
 #include "weir/streams/ops/position_sort.h"
 
-#include <array>
 #include <numeric>
-#include <vector>
 
 namespace weir::streams {
 namespace {

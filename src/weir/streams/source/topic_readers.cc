@@ -1,7 +1,6 @@
 #include "weir/streams/source/topic_readers.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "weir/base/assert.h"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <vector>
 
 #include "weir/streams/state/epoch_record.h"
 #include "weir/streams/state/frame_reader.h"

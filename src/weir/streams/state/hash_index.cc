@@ -1,6 +1,5 @@
 #include "weir/streams/state/hash_index.h"
 
-#include <algorithm>
 #include <bit>
 
 #include "weir/base/assert.h"

@@ -10,7 +10,6 @@
 #include "weir/base/text.h"
 #include "weir/connect/cdc/column_lists.h"
 #include "weir/connect/cdc/relations.h"
-#include "weir/mysql/statement.h"
 
 namespace weir::connect::cdc {
 namespace {

@@ -1,6 +1,5 @@
 #include "weir/coordinator/group/streams/assignor.h"
 
-#include <map>
 #include <set>
 #include <tuple>
 

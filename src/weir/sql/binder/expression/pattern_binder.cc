@@ -1,7 +1,6 @@
 #include "weir/sql/binder/expression/pattern_binder.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>

@@ -1,7 +1,6 @@
 #include "weir/sql/binder/expression/row_fields.h"
 
 #include <algorithm>
-#include <string>
 #include <string_view>
 
 #include <fmt/core.h>

@@ -1,8 +1,6 @@
 #include "weir/sql/binder/statement/derived_columns.h"
 
 #include <algorithm>
-#include <optional>
-#include <utility>
 
 #include <fmt/core.h>
 

@@ -7,7 +7,6 @@
 
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/statement/direct_topics.h"
-#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/planning_budget.h"

@@ -14,7 +14,6 @@
 namespace weir::sql {
 namespace {
 
-using streams::PlanNode;
 using streams::PlanProperties;
 
 // The number of materialized views, each reading the next, through which the bounds of a window are followed.

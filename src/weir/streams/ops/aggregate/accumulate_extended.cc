@@ -8,7 +8,6 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/collection.h"
-#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 namespace {

@@ -6,7 +6,6 @@
 
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/late/origin.h"
-#include "weir/streams/operator.h"
 #include "weir/streams/ops/join/join_rows.h"
 
 namespace weir::streams {

@@ -1,7 +1,6 @@
 #include "weir/streams/ops/rank/over_chunk.h"
 
 #include <algorithm>
-#include <cstdint>
 
 #include "weir/base/assert.h"
 #include "weir/base/varint.h"

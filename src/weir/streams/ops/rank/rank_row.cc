@@ -1,9 +1,7 @@
 #include "weir/streams/ops/rank/rank_row.h"
 
 #include <algorithm>
-#include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/base/endian.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"

@@ -1,7 +1,5 @@
 #include "weir/streams/ops/rank/top_n_difference.h"
 
-#include <algorithm>
-
 #include "weir/base/memory_charge.h"
 
 namespace weir::streams {

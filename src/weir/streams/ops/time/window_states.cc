@@ -7,7 +7,6 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/ops/map.h"
-#include "weir/streams/stored_value.h"
 
 namespace weir::streams {
 
