@@ -11,7 +11,7 @@
 #include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query/view_pins.h"
-#include "weir/engine/table/table_topic.h"
+#include "weir/engine/topic_configs.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"

@@ -10,7 +10,7 @@
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/request.h"
-#include "weir/engine/table/table_topic.h"
+#include "weir/engine/topic_configs.h"
 #include "weir/sql/planning_cancel.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/ops/rank/top_n_final.h"

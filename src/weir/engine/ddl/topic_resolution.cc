@@ -13,7 +13,7 @@
 #include "weir/codec/json.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/engine/query/topic_columns.h"
-#include "weir/engine/table/table_topic.h"
+#include "weir/engine/topic_configs.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/streams/decode/debezium_json.h"

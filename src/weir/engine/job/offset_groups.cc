@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/retention_readers.h"
-#include "weir/engine/table/table_topic.h"
+#include "weir/engine/topic_configs.h"
 
 namespace weir::engine {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "weir/client/admin.h"
+#include "weir/client/cluster.h"
 
 namespace weir::engine {
 
@@ -16,18 +16,6 @@ struct RowTopic {
   int32_t partitions = -1;       // -1: the broker's default, or any number for an existing topic
   size_t message_bytes_max = 0;  // for a new topic; 0: the broker's default
 };
-
-struct TopicConfigs {
-  // Empty if the topic has no such option.
-  std::string value(std::string_view name) const;
-  bool is_compacted() const { return value("cleanup.policy").contains("compact"); }
-  bool has_unlimited_retention() const { return value("retention.ms") == "-1" && value("retention.bytes") == "-1"; }
-  bool deletes_records() const { return value("cleanup.policy").contains("delete") && !has_unlimited_retention(); }
-
-  std::vector<client::ConfigEntry> entries;
-};
-
-runtime::Task<Result<TopicConfigs>> read_topic_configs(client::Cluster* cluster, std::string topic, client::Patience patience);
 
 // Errors: kTopicAlreadyExists, and the other errors of the brokers.
 runtime::Task<Result<void>> create_topic(client::Cluster* cluster, RowTopic spec, client::Patience patience);

@@ -12,7 +12,7 @@
 // Invariants: no unit is in `owned` or `revoking` of two members, provided that `is_owned_by_other` covers both lists.
 #pragma once
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include "weir/base/error.h"
 #include "weir/base/function_ref.h"
