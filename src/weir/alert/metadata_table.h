@@ -1,5 +1,5 @@
-// Reads and writes named integers in an alert's metadata table, which is stored under the name "notes", and rows of its other
-// tables.
+// Reads and writes named integers in an alert's metadata table, which is stored under the name "notes", and in its tables of
+// sums.
 #pragma once
 
 #include <optional>
@@ -29,21 +29,6 @@ inline void add_to_sum(streams::Table& sums, std::string_view key, int64_t numbe
     sums.erase(key);
   else
     put_metadata(sums, key, sum);
-}
-
-struct TableEntry {
-  std::string_view key;
-  std::string_view row;
-};
-
-// The first entry of a sorted table whose key starts with `prefix`. It is valid until the table changes.
-inline std::optional<TableEntry> first_entry(const streams::Table& table, std::string_view prefix = {}) {
-  std::optional<TableEntry> first;
-  table.scan(prefix, [&](std::string_view key, std::string_view row) {
-    if (key.starts_with(prefix)) first = {key, row};
-    return false;
-  });
-  return first;
 }
 
 }  // namespace weir::alert

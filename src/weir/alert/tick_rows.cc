@@ -166,14 +166,14 @@ void TickRows::defer(std::span<const RowPosition> rows) {
 
 std::optional<TimestampUs> TickRows::first_deferred_tick() const {
   TimestampUs first = later_.empty() ? INT64_MAX : std::ranges::min(later_, {}, &RowPosition::time).time;
-  if (const auto entry = first_entry(deferred_)) first = std::min(first, time_of(entry->key));
+  if (const auto entry = deferred_.first_from({})) first = std::min(first, time_of(entry->key));
   return first != streams::kNoTime && first < INT64_MAX - kTickUs ? std::optional(tick_of(first)) : std::nullopt;
 }
 
 std::optional<TimestampUs> TickRows::next() const {
   std::optional<TimestampUs> tick;
   if (taken_ < due_.size()) tick = due_[taken_].time;
-  if (const auto entry = first_entry(deferred_); entry && time_of(entry->key) < until_)
+  if (const auto entry = deferred_.first_from({}); entry && time_of(entry->key) < until_)
     tick = std::min(tick.value_or(INT64_MAX), tick_of(time_of(entry->key)));
   return tick;
 }

@@ -12,7 +12,7 @@ namespace weir::http {
 
 // The length in bytes of the first character of `text`, or 0 if it is invalid or truncated UTF-8.
 size_t utf8_bytes(std::string_view text);
-// Replaces invalid UTF-8 with U+FFFD, for text that is shown to users.
+// Replaces each byte of invalid UTF-8 with U+FFFD. File sources store the result, so it must not change.
 std::string sanitize_utf8(std::string_view text);
 
 // Removes leading and trailing spaces and tabs.

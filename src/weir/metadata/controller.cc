@@ -89,7 +89,8 @@ Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
     leadership->cluster.activate(self->restarted_broker_);
     leadership->is_activated = true;
     self->tasks_.spawn(&Controller::fence_expired_brokers, leadership);
-    const auto run = [](Controller* owner, LeadershipPtr current, decltype(&run_token_expiry) task) -> Task<void> {
+    using PeriodicTask = Task<void> (*)(runtime::Environment&, WriteQueue&, PendingChanges&, runtime::StopToken);
+    const auto run = [](Controller* owner, LeadershipPtr current, PeriodicTask task) -> Task<void> {
       co_await task(owner->environment_, current->writes, owner->changes_, current->ended.token());
     };
     self->tasks_.spawn(run, self, leadership, &run_periodic_elections);

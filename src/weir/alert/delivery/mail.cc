@@ -1,7 +1,6 @@
 #include "weir/alert/delivery/mail.h"
 
 #include <algorithm>
-#include <initializer_list>
 
 #include <fmt/core.h>
 
@@ -16,9 +15,6 @@ namespace {
 constexpr size_t kAddressBytesMax = 254;  // RFC 5321
 constexpr size_t kLineMax = 76;
 constexpr size_t kUnsubscribeUrlBytesMax = 978;  // a URL cannot be folded, and a line has at most 998 bytes
-constexpr int kSmtpClosing = 421;
-constexpr int kSmtpTooLarge = 552;
-constexpr int kSmtpLoginErrors[] = {432, 530, 534, 535, 538};  // RFC 4954
 
 bool is_printable(char c) { return c >= 0x20 && c < 0x7f; }
 
@@ -118,44 +114,6 @@ std::string date_header(TimestampUs sent) {
 std::string mail_part(std::string_view subtype, std::string_view body) {
   return fmt::format("Content-Type: text/{}; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n{}", subtype,
                      quoted_printable(body));
-}
-
-// `codes` are enhanced status codes (RFC 3463) without their class: "2.2" matches "552 5.2.2 mailbox full".
-bool has_enhanced_code(std::string_view reply, std::initializer_list<std::string_view> codes) {
-  constexpr size_t kSubjectAt = std::string_view("552 5.").size();
-  if (reply.size() <= kSubjectAt || reply[kSubjectAt - 1] != '.') return false;
-  reply.remove_prefix(kSubjectAt);
-  return std::ranges::count(codes, reply.substr(0, reply.find(' '))) > 0;
-}
-
-// SMTP has no code for a sending limit, so many providers state it only in words.
-bool is_sending_limit(const TransferResult& result) {
-  if (result.status < 400) return false;
-  if (has_enhanced_code(result.reply, {"4.5", "1.90", "7.28", "7.232", "7.233"})) return true;
-  // The recipient's mailbox, or the size of the message.
-  if (has_enhanced_code(result.reply, {"1.1", "2.1", "2.2", "2.3", "3.4"})) return false;
-  const std::string reply = ascii_lower(result.reply);
-  const auto mentions = [&](std::initializer_list<std::string_view> phrases) {
-    return std::ranges::any_of(phrases, [&](std::string_view phrase) { return reply.contains(phrase); });
-  };
-  if (mentions({"sending limit",     "sending quota",     "sending rate",  "send limit",    "send quota",
-                "sender quota",      "relay limit",       "rate limit",    "daily limit",   "daily quota",
-                "hourly limit",      "hourly quota",      "monthly limit", "message quota", "submissionquotaexceeded",
-                "too many messages", "too many emails",   "too much mail", " per hour",     " per day",
-                "credits exceeded",  "throttling failure"}))
-    return true;
-  return result.stage != MailStage::kRecipient && mentions({"quota exceeded"}) && !mentions({"mailbox", "disk", "storage"});
-}
-
-FailureScope mail_failure_scope(const TransferResult& result) {
-  if (result.is_rejected) return FailureScope::kMessage;
-  if (result.status == kSmtpClosing || result.stage == MailStage::kGreeting) return FailureScope::kServer;
-  if (result.stage == MailStage::kLogin && result.status != 0) return FailureScope::kAccount;
-  if (result.status < 400) return FailureScope::kServer;
-  if (std::ranges::count(kSmtpLoginErrors, result.status) > 0) return FailureScope::kAccount;
-  // All that MAIL FROM says about the message is its size.
-  const bool is_too_large = result.status == kSmtpTooLarge || has_enhanced_code(result.reply, {"2.3", "3.4"});
-  return result.stage == MailStage::kSender && !is_too_large ? FailureScope::kAccount : FailureScope::kMessage;
 }
 
 }  // namespace
@@ -265,24 +223,6 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
   (options.smtp_mechanism == SmtpMechanism::kXoauth2 ? request.bearer_token : request.password) = std::move(password);
   request.timeout = options.timeout;
   return request;
-}
-
-SendOutcome mail_outcome(const TransferResult& result) {
-  if (result.is_accepted) return {.reason = result.reply};
-  SendOutcome outcome{.kind = SendOutcome::Kind::kRetry,
-                      .reason = result.status >= 400 || result.is_rejected ? result.reply : result.failure,
-                      .scope = mail_failure_scope(result),
-                      .retry_time = kMailRetryTime};
-  if (is_sending_limit(result)) {
-    outcome.scope = FailureScope::kAccount;
-    outcome.retry_time = kSendingLimitRetryTime;
-    outcome.reason.insert(0, "sending limit of the mail account: ");
-  } else if (outcome.scope != FailureScope::kMessage) {
-    outcome.reason.insert(0, outcome.scope == FailureScope::kAccount ? "mail account error: " : "mail server error: ");
-  } else if (result.is_rejected || result.status >= 500) {
-    outcome.kind = SendOutcome::Kind::kRejected;
-  }
-  return outcome;
 }
 
 }  // namespace weir::alert

@@ -261,12 +261,13 @@ std::optional<KeyHistory> Inheritance::history_of(std::string_view key, std::str
   }
   KeyHistory history{.fired = known.fired};
   if (known.fired != kNoTime && mark_at(kNoCooldown + std::string(key)).fired == known.fired) history.fired = kLongAgo;
-  if (tick > replay_end_ || first_entry(marks_, kTrackedRow + std::string(key))) return history;
+  const auto has_mark = [&](std::string_view prefix) { return marks_.first_from(prefix, prefix).has_value(); };
+  if (tick > replay_end_ || has_mark(kTrackedRow + std::string(key))) return history;
   history.is_notified = tick <= known.notified_until || tick < find_metadata(metadata_, kEvictedKey).value_or(kNoTime);
   // A snapshot does not record when its rows appeared.
   if (replay_end_ == kForever) history.waiting_since = known.waiting_since;
   if (history.is_notified || known.waiting_since != kNoTime) return history;
-  history.is_notified = first_entry(marks_, kPresentRow + std::string(key)).has_value();
+  history.is_notified = has_mark(kPresentRow + std::string(key));
   return history;
 }
 

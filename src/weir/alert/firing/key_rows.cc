@@ -108,7 +108,8 @@ std::optional<KeyRows::Entry> KeyRows::find(std::string_view key, const FiringKe
 }
 
 std::optional<KeyRows::Entry> KeyRows::oldest(std::string_view key, bool has_fired) const {
-  const std::optional<TableEntry> first = first_entry(rows_, queue_prefix(key, has_fired));
+  const std::string prefix = queue_prefix(key, has_fired);
+  const auto first = rows_.first_from(prefix, prefix);
   return first ? std::optional(queue_entry(first->key, first->row)) : std::nullopt;
 }
 

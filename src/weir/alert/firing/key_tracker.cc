@@ -176,12 +176,12 @@ void KeyTracker::adopt(const std::string& key, const std::vector<FiringRecord>& 
 }
 
 std::optional<TimestampUs> KeyTracker::next_timer() const {
-  const std::optional<TableEntry> timer = first_entry(timers_);
+  const auto timer = timers_.first_from({});
   return timer ? std::optional(time_of(timer->key)) : std::nullopt;
 }
 
 void KeyTracker::expire_next_timer() {
-  const std::string key(first_entry(timers_).value().key.substr(kTimeBytes));
+  const std::string key(timers_.first_from({}).value().key.substr(kTimeBytes));
   const KeyState before = state_of(key);
   const FiringKey firing{before.appeared, before.id};
   const KeyStep next = step(before, KeyEvent::kTimerExpired, before.expires_at, times_);
@@ -247,7 +247,7 @@ std::string KeyTracker::row_of(std::string_view key, const FiringKey& firing) co
 
 // An encoded row is never empty, because every plan has a column.
 std::string KeyTracker::row_of(std::string_view key) const {
-  const std::optional<TableEntry> first = first_entry(rows_, key);
+  const auto first = rows_.first_from(key, key);
   return first ? std::string(first->key.substr(key.size())) : std::string();
 }
 

@@ -55,7 +55,7 @@ class QueryService final : private SelectRunner {
                                               RequestPtr request);
   Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
                                         RequestPtr request);
-  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized = false);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
@@ -108,6 +108,7 @@ class QueryService final : private SelectRunner {
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   static Task<void> run_subscription(Subscription* subscription, runtime::FairSemaphore::Permit job);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized);
 
   EngineContext& context_;
   const ObjectStore& store_;

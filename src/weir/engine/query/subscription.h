@@ -100,7 +100,7 @@ class Subscription final : public RowStream {
   const columnar::SchemaPtr columns_;
   QueryDependencies dependencies_;
   sql::AccessPlan access_;
-  runtime::WaitQueue changed_;
+  runtime::WaitQueue changed_;  // before control_, whose constructor may notify it
   QueryControl control_;
 
   std::deque<Input> inputs_;
