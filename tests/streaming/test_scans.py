@@ -1,11 +1,13 @@
 """Queries, panels and table caches read only the records that they need."""
 
+import contextlib
 import json
 import re
 import signal
 import time
 import urllib.request
 
+from sql.wire import Connection
 from support.node import NodeTest
 from test_dashboards import Viewer
 
@@ -64,6 +66,21 @@ class ScanTest(NodeTest):
         self.assertEqual(node.query(latest), ["11800", "11700"])
         self.assertLess(self.records_read(latest), 1000)
 
+    def test_limit_over_removed_records(self):
+        """Property: a descending limit is not short. Fails if records that gave its bound may vanish without an error."""
+        node = self.start()
+        node.create_topic("other")
+        node.produce_lines("other", ["x" * 100] * RECORDS)
+        latest = "SELECT n::text FROM v ORDER BY at DESC NULLS LAST LIMIT 2"
+        session = self.enterContext(contextlib.closing(Connection(node.port + 3, "me", "weir")))
+        # The scan waits for the client, because of the wide rows.
+        declare = f"DECLARE c CURSOR WITH HOLD FOR ({latest}) UNION ALL SELECT repeat(_value, 20) FROM topics.other"
+        self.assertEqual(session.run(f"{declare}; FETCH 1 FROM c").state, "")
+        node.command("topic", "delete-records", "e", "--before", "end")
+        self.send(range(RECORDS, RECORDS + 10))
+        self.assertEqual(session.run("FETCH ALL FROM c").state, "72000")
+        self.assertEqual(node.query(latest), ["12008", "12007"])
+
     def test_event_time(self):
         """Property: noted bounds hide no row. Fails if they are not used, or miss records that came later or were invalid."""
         node = self.start()
@@ -119,3 +136,17 @@ class TableHistoryTest(NodeTest):
         node.restore_logs()
         node.produce("t", [{"key": "-1", "value": {"n": 0}}] + [{"key": "0", "value": {"n": 0}}] * 21_000)
         self.assertEqual(node.query("SELECT * FROM t"), ["-1|0", "0|0", "100|1", "101|1"])
+
+    def test_skipped_tombstone(self):
+        """Property: a new cache has the rows of a replay. Fails if it forgets that a key was deleted in another partition."""
+        node = self.node = self.start_node()
+        node.query("CREATE TABLE t (id int PRIMARY KEY, n int) WITH (partitions = 2)")
+        for first in range(0, 8000, 1000):
+            self.update(range(first, first + 1000))
+        node.produce("t", [{"partition": 0, "key": "100", "value": None}])
+        rows = node.query("SELECT * FROM t ORDER BY id")
+        node.restart(signal.SIGTERM)
+        self.assertTrue(list(node.work.rglob("live-offsets/*")))
+        node.produce("t", [{"partition": 1, "key": "100", "timestamp": START * 1000, "value": {"n": 1}}])
+        for _ in range(3):
+            self.assertEqual(node.query("SELECT * FROM t ORDER BY id"), rows)

@@ -58,6 +58,11 @@ CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& sour
   auto view = std::make_unique<streams::View>(streams::ViewDefinition{source.name, std::make_shared<PlanNode>(rows), read.key});
   view_ = view.get();
   result_.rows = &view_->row_table();
+  for (const LiveOffsets::Partition& partition : stored_.partitions) {
+    if (partition.deleted_at) result_.deleted_at[std::ssize(result_.skipped_ends)] = *partition.deleted_at;
+    result_.skipped_ends.push_back(partition.end.next.value());
+  }
+  result_.skipped_deleted_at = result_.deleted_at;
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
   dataflows.push_back(std::move(view));
   // It has no workers, because its operator reads the rows of the view.
@@ -96,7 +101,7 @@ Task<void> CacheJob::run(std::shared_ptr<CacheJob> self) {
 // A cache that skipped invalid records would lose their warnings.
 bool CacheJob::update_live_offsets() {
   if (!result_.is_complete || has_failed_ || status_.bad_records > 0 || !status_.issues.empty()) return false;
-  if (view_->rows() > kLiveOffsetsRowsMax || job_->status().spilled_bytes > 0) return false;
+  if (result_.may_have_deleted_row || view_->rows() > kLiveOffsetsRowsMax || job_->status().spilled_bytes > 0) return false;
   LiveOffsets live;
   int64_t records = 0;
   for (const streams::Position& position : status_.frontier.positions) {
@@ -108,6 +113,8 @@ bool CacheJob::update_live_offsets() {
     live.topic = position.topic;
     live.partitions.resize(std::max(live.partitions.size(), index + 1));
     live.partitions[index].end = {position.next, std::max(position.epoch, before.epoch)};
+    if (const auto deleted = result_.deleted_at.find(position.partition.value()); deleted != result_.deleted_at.end())
+      live.partitions[index].deleted_at = deleted->second;
   }
   if (records < kSupersededRecordsMin + 2 * static_cast<int64_t>(view_->rows())) return false;
   const columnar::Schema& schema = view_->schema();
@@ -134,12 +141,14 @@ Task<void> CacheJob::store_live_offsets(CacheJob* self) {
     if (!stored)
       env.log.info("cannot store the offsets of the rows of \"{}\": {}", self->view_->name(), stored.error().describe());
   }
+  if (self->result_.may_have_deleted_row) (void)co_await env.disk.remove(self->live_offsets_path_);
 }
 
 void CacheJob::on_job_published() {
   result_.is_complete = true;
   status_ = job_->status();
   status_.issues = job_->dataflow_status(view_->name()).issues;
+  if (result_.may_have_deleted_row) stop();  // the next cache reads all records
   for (const streams::RowIssue& issue : status_.issues) {
     if (issue.kind == streams::RowIssue::Kind::kSkipped || issue.kind == streams::RowIssue::Kind::kDoubt) continue;
     has_failed_ = issue.kind != streams::RowIssue::Kind::kInputGap || !loaded_tombstones_;

@@ -48,6 +48,7 @@ Task<LiveOffsets> read_live_offsets(EngineContext* context, std::string path, st
   for (int32_t index = 0; in.remaining() > 0 && !in.failed(); ++index) {
     LiveOffsets::Partition& partition = live.partitions.emplace_back();
     ends[PartitionIndex(index)] = partition.end = {Offset(in.i64()), LeaderEpoch(in.i32())};
+    if (in.i8() != 0) partition.deleted_at = in.i64();
     for (uint32_t rows = in.u32(); rows > 0 && !in.failed(); --rows) partition.rows.push_back(in.varlong());
   }
   if (in.failed() || live.topic.is_zero()) co_return LiveOffsets();
@@ -65,6 +66,8 @@ Task<Result<void>> write_live_offsets(EngineContext* context, std::string path, 
   for (const LiveOffsets::Partition& partition : live->partitions) {
     out.i64(partition.end.next.value());
     out.i32(partition.end.epoch.value());
+    out.i8(partition.deleted_at ? 1 : 0);
+    if (partition.deleted_at) out.i64(*partition.deleted_at);
     out.u32(static_cast<uint32_t>(partition.rows.size()));
     for (const int64_t row : partition.rows) out.varlong(row);
   }

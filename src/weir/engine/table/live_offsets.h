@@ -16,7 +16,8 @@ namespace weir::engine {
 struct LiveOffsets {
   struct Partition {
     streams::LogPosition end = {Offset(0)};
-    std::vector<int64_t> rows = {};  // ascending, and below `end`
+    std::vector<int64_t> rows = {};          // ascending, and below `end`
+    std::optional<int64_t> deleted_at = {};  // the latest timestamp of a tombstone or a truncation below `end`
   };
   streams::SkippedOffsets superseded() const;
 

@@ -85,6 +85,19 @@ std::optional<std::string_view> Upsert::row_of(const std::string& key) {
   return result_->rows->peek(key, buffer_);
 }
 
+void Upsert::note_for_result(const Batch& delta, uint32_t row, const Version& version) {
+  if (delta.weight(row) < 0) {
+    TimestampUs& latest = result_->deleted_at.try_emplace(version.partition, kNoTime).first->second;
+    latest = std::max(latest, version.timestamp);
+    return;
+  }
+  const auto index = static_cast<size_t>(version.partition);
+  const int64_t offset = delta.columns[partition_column_ + 1]->get<int64_t>(row);
+  if (index < result_->skipped_ends.size() && offset < result_->skipped_ends[index]) return;
+  for (const auto& [partition, time] : result_->skipped_deleted_at)
+    result_->may_have_deleted_row |= version.is_superseded_by({time, partition});
+}
+
 bool Upsert::forget_published_rows() {
   constexpr size_t kRecentRowsMax = 1024;
   if (result_ == nullptr || !result_->is_complete) return true;
@@ -159,6 +172,7 @@ Step Upsert::change(size_t, const Batch& delta, Output& out) {
   std::optional<Version> truncation = last_truncation();
   for (uint32_t row = std::exchange(next_row_, 0); row < delta.rows; ++row) {
     const Version version = version_of(delta, row);
+    if (result_ != nullptr) note_for_result(delta, row, version);
     if (truncation && version.is_superseded_by(*truncation)) continue;
     if (delta.weight(row) == kTruncateWeight) {
       if (!truncate(version)) {

@@ -25,6 +25,12 @@ namespace weir::streams {
 struct UpsertResult {
   const Table* rows = nullptr;
   bool is_complete = false;  // set by the owner when `rows` has all changes so far
+  // By partition, the latest time of a tombstone or a truncation, including those that the input skips.
+  std::map<int64_t, TimestampUs> deleted_at = {};
+  // The same for the skipped ones alone, and the offset below which the input of each partition has only current rows.
+  std::map<int64_t, TimestampUs> skipped_deleted_at = {};
+  std::vector<int64_t> skipped_ends = {};
+  bool may_have_deleted_row = false;  // a skipped tombstone in another partition may be newer than a row
 };
 
 class Upsert final : public Operator {
@@ -52,6 +58,7 @@ class Upsert final : public Operator {
   Version version_of(std::string_view row) const;
   // Valid until the next call, or a change of the tables.
   std::optional<std::string_view> row_of(const std::string& key);
+  void note_for_result(const Batch& delta, uint32_t row, const Version& version);
   void remember(const std::string& key, std::optional<std::string_view> row);
   // These three and sweep_tombstones() perform one step, and return false if more are needed.
   bool forget_published_rows();

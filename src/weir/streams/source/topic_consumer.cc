@@ -196,10 +196,12 @@ Offset TopicConsumer::next_wanted(PartitionIndex partition, Offset offset) const
 void TopicConsumer::skip_ahead(PartitionIndex partition) {
   constexpr int64_t kSeekOffsetsMin = 8192;
   const std::optional<Offset> at = consumer_.position(scan_.topic, partition);
-  if (!at || next_wanted(partition, *at) - *at < kSeekOffsetsMin) return;
+  if (!at) return;
   PartitionState& state = partitions_.at(partition);
+  const Offset wanted = std::min(next_wanted(partition, *at), end_offset(partition, state));
+  if (wanted - *at < kSeekOffsetsMin) return;
   // As in assign(). A fetch session would not even report the end of a partition that has nothing to return.
-  state.position = {Offset(next_wanted(partition, *at).value() - 1), kNoLeaderEpoch};
+  state.position = {wanted.prev(), kNoLeaderEpoch};
   state.has_fixed_position = true;
   assign(partition, state);
 }
