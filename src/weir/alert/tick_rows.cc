@@ -84,6 +84,13 @@ void TickRows::add(size_t input, const Batch& rows, bool is_deferred) {
 
 void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
   until_ = until;
+  auto last = due_.end();  // consecutive rows usually share their tick
+  const auto place = [&](const RowPosition& row) {
+    if (row.time >= until) return later_.push_back(row);
+    const std::pair key(tick_of(row.time), row.batch);
+    if (last == due_.end() || last->first != key) last = due_.try_emplace(key).first;
+    last->second.push_back(row.row);
+  };
   for (const RowPosition& row : std::exchange(later_, {})) place(row);
   std::vector<RowPosition> deferred;
   for (auto batch = static_cast<uint32_t>(kept_batches_); batch < batches_.size(); ++batch) {
@@ -106,12 +113,6 @@ void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
     }
   }
   defer(deferred);
-  std::ranges::sort(due_, {},
-                    [](const RowPosition& position) { return std::tuple(position.time, position.batch, position.row); });
-}
-
-void TickRows::place(RowPosition row) {
-  row.time < until_ ? due_.push_back({tick_of(row.time), row.batch, row.row}) : later_.push_back(row);
 }
 
 TimestampUs TickRows::ordered_time(const Chunk& from, uint32_t row, TimestampUs time) {
@@ -172,7 +173,7 @@ std::optional<TimestampUs> TickRows::first_deferred_tick() const {
 
 std::optional<TimestampUs> TickRows::next() const {
   std::optional<TimestampUs> tick;
-  if (taken_ < due_.size()) tick = due_[taken_].time;
+  if (!due_.empty()) tick = due_.begin()->first.first;
   if (const auto entry = deferred_.first_from({}); entry && time_of(entry->key) < until_)
     tick = std::min(tick.value_or(INT64_MAX), tick_of(time_of(entry->key)));
   return tick;
@@ -181,12 +182,10 @@ std::optional<TimestampUs> TickRows::next() const {
 std::optional<TickRows::Chunk> TickRows::take(TimestampUs tick) {
   // The rows of earlier epochs come first, because the last record of a key wins.
   if (std::optional<Chunk> earlier = take_deferred(tick)) return earlier;
-  if (taken_ == due_.size() || due_[taken_].time != tick) return std::nullopt;
-  const uint32_t batch = due_[taken_].batch;
-  std::vector<uint32_t> rows;
-  for (; taken_ < due_.size() && due_[taken_].time == tick && due_[taken_].batch == batch; ++taken_)
-    rows.push_back(due_[taken_].row);
-  return Chunk{batches_[batch].input, pick(batches_[batch].rows, rows)};
+  if (due_.empty() || due_.begin()->first.first != tick) return std::nullopt;
+  const auto due = due_.extract(due_.begin());
+  const Chunk& from = batches_[due.key().second];
+  return Chunk{from.input, pick(from.rows, due.mapped())};
 }
 
 std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
@@ -235,10 +234,8 @@ std::optional<TickRows::Chunk> TickRows::take_early(Range& range) {
 }
 
 void TickRows::end(size_t bytes_max) {
-  WEIR_ASSERT(taken_ == due_.size(), taken_, due_.size());
+  WEIR_ASSERT(due_.empty(), due_.size());
   is_deferred_.clear();
-  due_.clear();
-  taken_ = 0;
   std::vector<Chunk> kept;
   kept_bytes_ = later_.size() * sizeof(RowPosition);
   std::optional<uint32_t> last;

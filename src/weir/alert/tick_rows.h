@@ -74,11 +74,10 @@ class TickRows {
 
  private:
   struct RowPosition {
-    TimestampUs time;  // in due_, its tick
+    TimestampUs time;
     uint32_t batch;
     uint32_t row;
   };
-  void place(RowPosition row);
   // Returns `time`, or the time of an earlier record of the partition if that is later.
   TimestampUs ordered_time(const Chunk& from, uint32_t row, TimestampUs time);
   void defer(std::span<const RowPosition> rows);
@@ -90,9 +89,8 @@ class TickRows {
   size_t kept_batches_ = 0;
   size_t kept_bytes_ = 0;
   std::vector<RowPosition> later_;  // the rows of batches_ that are not due, in their order
-  std::vector<RowPosition> due_;    // the rows of batches_ that are due, sorted by tick
-  size_t taken_ = 0;
-  std::vector<bool> is_deferred_;  // for each batch added in this epoch
+  std::map<std::pair<TimestampUs, uint32_t>, std::vector<uint32_t>> due_;  // the rows that are due, by tick and batch
+  std::vector<bool> is_deferred_;                                          // for each batch added in this epoch
   std::optional<TimestampUs> start_;
   std::map<size_t, int64_t> leads_us_;
   std::map<std::pair<size_t, int32_t>, TimestampUs> latest_;  // for ordered_time(), by input and partition

@@ -1,7 +1,6 @@
 #include "weir/alert/firing/evidence_store.h"
 
 #include <algorithm>
-#include <cstring>
 #include <numeric>
 #include <tuple>
 
@@ -9,8 +8,8 @@
 #include "weir/base/reader.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
-#include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/map.h"
+#include "weir/streams/stored_value.h"
 
 namespace weir::alert {
 namespace {
@@ -91,12 +90,12 @@ EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<str
 }
 
 void EvidenceStore::add(const TickRows::Chunk& chunk, TimestampUs tick) {
-  for (const Origin& origin : origins_) {
+  for (Origin& origin : origins_) {
     if (origin.input == chunk.input) add(origin, chunk.rows, tick);
   }
 }
 
-void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
+void EvidenceStore::add(Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
   std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
   if (wanted.empty()) return;
   // Without key values, all rows have the same key.
@@ -109,22 +108,19 @@ void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, Times
   const columnar::Column& partitions = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kPartition)];
   const columnar::Column& offsets = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kOffset)];
   const columnar::Column& times = *rows.columns[TickRows::time_column(source)];
-  streams::KeyList keys;
-  for (const uint32_t row : wanted) {
-    keys.next() += origin.prefix;
-    for (const columnar::ColumnPtr& value : values) append_key(keys.next(), *value, row);
-    keys.keep();
-  }
   if (!chains_) chains_.emplace("noted evidence", streams::Table::Order::kHashed);
-  chains_->prefetch(keys.views());
+  origin.numbers.assign(values, wanted);
+  for (const std::string_view key : origin.numbers.new_keys()) {
+    origin.chains.push_back(chains_->edit(origin.prefix + std::string(key), sizeof(Chain)));
+    streams::store_at(origin.chains.back().row.data(), Chain());
+  }
   for (size_t i = 0; i < wanted.size(); ++i) {
     const uint32_t row = wanted[i];
-    const streams::Table::RowRef place = chains_->edit(keys[i], sizeof(Chain));
-    Chain chain{SIZE_MAX, 0};
-    if (!place.is_new) std::memcpy(&chain, place.row.data(), sizeof chain);
+    char* const place = origin.chains[origin.numbers.row_groups()[i]].row.data();
+    auto chain = streams::load_stored<Chain>(place);
     (chain.first == SIZE_MAX ? chain.first : noted_[chain.last].next) = noted_.size();
     chain.last = noted_.size();
-    std::memcpy(place.row.data(), &chain, sizeof chain);
+    streams::store_at(place, chain);
     noted_.push_back({{PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
                        times.is_null(row) ? tick : times.get<TimestampUs>(row)},
                       tick});
@@ -144,11 +140,14 @@ std::vector<Evidence> EvidenceStore::store(std::string_view key, size_t& next, T
 
 void EvidenceStore::store() {
   if (!chains_) return;
-  chains_->take_changes([this](std::string_view key, std::optional<std::string_view> row) {
-    Chain chain{SIZE_MAX, 0};
-    if (row) row->copy(reinterpret_cast<char*>(&chain), sizeof chain);
-    if (chain.first != SIZE_MAX) store(key, chain.first, INT64_MAX);
-  });
+  for (Origin& origin : origins_) {
+    // In the order of their first records, so that consecutive chains are close in noted_.
+    for (const streams::Table::RowRef& place : std::exchange(origin.chains, {})) {
+      auto chain = streams::load_stored<Chain>(place.row.data());
+      if (chain.first != SIZE_MAX) store(place.key, chain.first, INT64_MAX);
+    }
+    origin.numbers = {};
+  }
   chains_.reset();
   noted_ = std::vector<Noted>();
 }
@@ -177,11 +176,10 @@ std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view
 }
 
 std::vector<Evidence> EvidenceStore::stored(std::string_view key, TimestampUs tick) {
-  Chain chain{SIZE_MAX, 0};
-  char* const place = chains_ && chains_->find(key) ? chains_->edit(key, sizeof chain).row.data() : nullptr;
-  if (place != nullptr) std::memcpy(&chain, place, sizeof chain);
+  char* const place = chains_ && chains_->find(key) ? chains_->edit(key, sizeof(Chain)).row.data() : nullptr;
+  Chain chain = place != nullptr ? streams::load_stored<Chain>(place) : Chain();
   std::vector<Evidence> records = store(key, chain.first, tick);
-  if (place != nullptr) std::memcpy(place, &chain, sizeof chain);
+  if (place != nullptr) streams::store_at(place, chain);
   return records;
 }
 

@@ -14,6 +14,7 @@
 #include "weir/alert/firing/firing.h"
 #include "weir/alert/firing/lineage.h"
 #include "weir/alert/tick_rows.h"
+#include "weir/streams/ops/aggregate/group_numbers.h"
 
 namespace weir::alert {
 
@@ -30,8 +31,8 @@ class EvidenceStore {
   std::vector<Evidence> find(std::string_view key, std::string_view row, TimestampUs tick);
   // Moves the noted records to the table, with one write for each key. Call it before the table is stored.
   void store();
-  // Zero if there is nothing to store.
-  size_t pending_bytes() const { return noted_.capacity() * sizeof(Noted) + (chains_ ? chains_->bytes() : 0); }
+  // Zero if there is nothing to store. The numbers of the keys take about as much as their chains.
+  size_t pending_bytes() const { return noted_.capacity() * sizeof(Noted) + (chains_ ? 2 * chains_->bytes() : 0); }
   // The topic names that Evidence::topic indexes.
   const std::vector<std::string>& topics() const { return topics_; }
   BoundedTable& table() { return records_; }
@@ -41,7 +42,9 @@ class EvidenceStore {
     Lineage lineage;
     size_t input;
     uint32_t topic;
-    std::string prefix;  // the prefix of this origin's table keys
+    std::string prefix;                               // the prefix of this origin's table keys
+    streams::GroupNumbers numbers = {};               // of the keys in chains_
+    std::vector<streams::Table::RowRef> chains = {};  // their rows, by number
   };
   struct Noted {
     Evidence record;
@@ -50,10 +53,10 @@ class EvidenceStore {
   };
   // The noted records of one key that are not stored yet.
   struct Chain {
-    size_t first;
-    size_t last;
+    size_t first = SIZE_MAX;
+    size_t last = 0;
   };
-  void add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick);
+  void add(Origin& origin, const columnar::Batch& rows, TimestampUs tick);
   // Stores the records from `next` on, up to `tick`, and advances `next`. Returns the evidence of the key.
   std::vector<Evidence> store(std::string_view key, size_t& next, TimestampUs tick);
   std::vector<Evidence> stored(std::string_view key, TimestampUs tick);
