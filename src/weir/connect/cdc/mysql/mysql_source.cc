@@ -1,4 +1,6 @@
 // The source connector "mysql": change data capture from the binary log. docs/internals/mysql.md describes the design.
+#include <algorithm>
+
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
