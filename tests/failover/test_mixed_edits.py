@@ -72,6 +72,28 @@ class EditUpgradeTest(ClusterTest):
         node.produce_lines("events", numbers(5, 6))
         self.expect_total("kept", 3 + 4 + 6)
 
+    def test_a_stopped_node_counts(self):
+        """Fails if the first statement, or one while the last node of the previous release is down, stores what it cannot read."""
+        cluster = self.cluster = self.manage(Cluster(weir=os.environ["WEIR_PREVIOUS"])).grow(3)
+        node = cluster[0]
+        node.command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
+        node.produce_lines("events", numbers(1, 3))
+        self.upgrade(node)
+        self.upgrade(cluster[1])
+        self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, SOURCE + KEEPING)
+        node.sql(SOURCE + total("original"))
+        self.expect_total("original", 6)
+        node.command("topic", "delete-records", "events", "--before", "2")
+        node.sql("ALTER JOB total MOVE TO 3")
+        self.expect(lambda: node.query("SELECT owner FROM weir.jobs"), ["3"])
+        self.assertEqual(cluster[2].stop(signal.SIGTERM), 0)
+        self.expect(lambda: node.query("SELECT owner <> '3', state FROM weir.jobs"), ["t|running"])
+        for statement in (KEEPING, total("rebuilt")):
+            self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, statement)
+        cluster[2].start()
+        node.produce_lines("events", numbers(4, 4))
+        self.expect_total("original", 10)
+
     def test_schemas_wait_for_the_upgrade(self):
         """Fails if a node of the previous release gets a statement that it cannot plan, or if a dotted name loses its rows."""
         cluster = self.cluster = self.manage(Cluster(weir=os.environ["WEIR_PREVIOUS"])).grow(3)

@@ -1,7 +1,7 @@
 // The versions that all processes with a shared catalog support. During a rolling upgrade, no process stores a later one.
 #pragma once
 
-#include <cstdint>
+#include <algorithm>
 #include <optional>
 
 #include "weir/engine/cluster_membership.h"
@@ -13,6 +13,9 @@ struct MemberSupport {
   static MemberSupport of(const std::optional<ClusterMembership>& cluster, std::optional<uint64_t> placed_level) {
     MemberSupport support{.state_level = placed_level.value_or(kUnannouncedStateLevel)};
     if (cluster && cluster->shares_objects) support.planner_version = cluster->planner_version;
+    // A node that is down has no place in the placement, but may return with its release.
+    if (support.planner_version == 6) support.state_level = std::min(support.state_level, kStateLevelOfPlanner6);
+    if (support.planner_version < 6) support.state_level = kUnannouncedStateLevel;
     // Only brokers announce a planner version. Other processes recognize an earlier release by its state level.
     if (!cluster && placed_level == kStateLevelOfPlanner6) support.planner_version = 6;
     if (!cluster && placed_level == kUnannouncedStateLevel) support.planner_version = kUnannouncedPlannerVersion;

@@ -96,14 +96,15 @@ Task<Result<bool>> SharedDeployment::accept_startup_file(std::string* unit, std:
 }
 
 Task<Result<bool>> SharedDeployment::supports_versions() {
-  if (catalog().revision == 0) co_return true;  // the members join their group once a catalog exists
+  // The members join their group once a catalog exists.
+  if (catalog().revision == 0) co_return context_.member_support().planner_version == sql::kPlannerVersion;
   runtime::Executor& executor = context_.env.executor;
   for (const MonoTime end = executor.now() + kFirstPlacementTimeMax; !context_.placed_state_level;) {
     if (executor.now() >= end)
       co_return fail(ErrorCode::kUnavailable, fmt::format("group {} is unavailable; try again", failover_.names().group()));
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kLoadCheckInterval, context_.stop.token()));
   }
-  co_return *context_.placed_state_level >= streams::kLevelWithTakeovers;
+  co_return context_.member_support().state_level >= streams::kLevelWithTakeovers;
 }
 
 Result<void> SharedDeployment::check(DdlChange change) {
