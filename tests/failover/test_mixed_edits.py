@@ -4,6 +4,7 @@ import os
 import signal
 
 from support.cluster import Cluster, ClusterTest
+from support.mysql import running_mysql
 from support.server import weir_program
 from support.waiting import Failure
 from test_upgrade import SOURCE, numbers
@@ -26,6 +27,7 @@ NEW_SYNTAX = (
     "CREATE OR REPLACE TABLE strict (id int PRIMARY KEY) WITH (on_conflict = 'error')",
     "CREATE OR REPLACE TABLE ordered (id int, n int, PRIMARY KEY (id, n)) WITH (partition_by = 'id')",
     "CREATE OR REPLACE VIEW fired AS SELECT alert FROM weir.firings",
+    "CREATE OR REPLACE MATERIALIZED VIEW numbered AS SELECT o FROM events, abs(n) WITH ORDINALITY AS f (a, o)",
 )
 
 
@@ -88,7 +90,10 @@ class EditUpgradeTest(ClusterTest):
         self.expect(lambda: node.query("SELECT owner FROM weir.jobs"), ["3"])
         self.assertEqual(cluster[2].stop(signal.SIGTERM), 0)
         self.expect(lambda: node.query("SELECT owner <> '3', state FROM weir.jobs"), ["t|running"])
-        for statement in (KEEPING, total("rebuilt")):
+        mysql = self.enterContext(running_mysql())
+        mysql.query("CREATE DATABASE shop", "CREATE TABLE shop.orders (id int PRIMARY KEY)")
+        capture = f"CREATE SOURCE db WITH (connector = 'mysql', url = '{mysql.url('shop')}', tables = 'orders')"
+        for statement in (KEEPING, total("rebuilt"), capture):
             self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, statement)
         cluster[2].start()
         node.produce_lines("events", numbers(4, 4))

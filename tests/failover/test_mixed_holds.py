@@ -23,6 +23,8 @@ class HoldUpgradeTest(ClusterTest):
         for _ in "running", "stopped":
             with self.assertRaisesRegex(Failure, "not supported by broker 4"):
                 cluster[0].command(*HOLD)
+            with self.assertRaisesRegex(Failure, "not supported by broker 4"):
+                cluster[0].command("config", "set", "broker", "", "weir.sql.hold=true")
             old.stop(signal.SIGTERM)
         old.weir = weir_program()
         old.start()

@@ -264,7 +264,8 @@ Task<Result<void>> check_file_version(Deployment* deployment, DdlChange change, 
   WEIR_CO_TRY(const bool is_supported, co_await deployment->supports_versions());
   if (is_supported) co_return Result<void>();
   co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                 "cannot store this change while a node of the cluster has yet to be upgraded");
+                 "cannot store this change while a node of the cluster has yet to be upgraded, because it uses a statement, an "
+                 "option or a connector that is new in this release");
 }
 
 Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan) {

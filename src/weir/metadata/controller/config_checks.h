@@ -11,7 +11,7 @@
 namespace weir::metadata {
 
 // --- hold_configs.cc ---
-// Validates the options of retention holds (docs/retention.md). Pure.
+// Validates the options of retention holds (docs/retention.md), and weir.sql.hold. Pure.
 
 // `values` are to replace the overrides of `resource`, which may be a new topic. Errors: kInvalidConfig.
 Result<void> check_hold_configs(const ConfigContext& context, const ConfigResource& resource, const ConfigMap& values);

@@ -315,6 +315,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
       arrays.push_back(std::move(keys));
     }
   } else {  // a scalar function returns one row
+    if (from.has_ordinal && !rules().has_scalar_ordinality)
+      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "WITH ORDINALITY requires a set-returning function");
     WEIR_TRY(array, binder.column_value(expr));
   }
   if (!clause_planner.is_empty()) {  // subqueries among the arguments

@@ -218,7 +218,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   const Option* const on_delete = find_option(statement.options, "on_delete");
   WEIR_CHECK(bind_on_delete(context, on_delete, result));
   if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
-  const bool has_new_syntax = on_delete != nullptr || (connector != nullptr && !connector->stores_progress());
+  const auto is_header = [](const Option& option) { return option.name.text.starts_with("catalog_header_"); };
+  const bool has_new_syntax = on_delete != nullptr || (connector != nullptr && !connector->stores_progress()) ||
+                              std::ranges::any_of(statement.options, is_header);
   return Prepared{.tag = "CREATE SINK", .what = std::move(result), .has_new_syntax = has_new_syntax};
 }
 
