@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "weir/sql/binder/statement/direct_topics.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"

@@ -40,7 +40,7 @@ struct DataflowTimes;  // optimizer/dataflow_times.h
 struct Endpoint;       // endpoint.h
 struct FunctionCalls;  // user_function.h
 struct UserFunction;   // user_function.h
-struct ReaderView;     // binder/statement/reader_view.h
+struct ReaderView;     // binder/statement/reader_view.cc
 struct RoleFacts;      // access_change.h
 struct Resolution;     // resolution.h
 struct Resolutions;    // resolution.h
@@ -78,7 +78,7 @@ struct Object {
   std::shared_ptr<const DataflowTimes> times = {};
   std::map<std::string, std::string> comments = {};   // COMMENT ON, by column; "" for the object itself
   std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null
-  // The sources of the topics that its query names as topics.NAME (binder/statement/direct_topics.h).
+  // The sources of the topics that its query names as topics.NAME (binder/statement/direct_topics.cc).
   std::vector<std::shared_ptr<const streams::SourceDefinition>> topics = {};
   // A source with a connector. If it has tables, it has no plan and no topic, and each table is a source that reads it.
   std::shared_ptr<const streams::ConnectorOptions> source_connector = {};

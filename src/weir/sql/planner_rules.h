@@ -79,7 +79,7 @@ struct PlannerRules {
   // them.
   bool handles_edge_cases = version >= 7;
   bool backdates_table_loads = version >= 7;  // alert/table_loads.h
-  bool has_reader_views = version >= 7;       // binder/statement/reader_view.h
+  bool has_reader_views = version >= 7;       // binder/statement/reader_view.cc
   bool narrows_copies = version >= 7;         // of the views of other jobs; streams/view/needed_rows.h
 
   // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier

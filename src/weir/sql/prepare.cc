@@ -7,8 +7,6 @@
 #include "weir/columnar/expression/clock_literal.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/expression/function_scope.h"
-#include "weir/sql/binder/statement/direct_topics.h"
-#include "weir/sql/binder/statement/replace.h"
 #include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/names/resolved_text.h"

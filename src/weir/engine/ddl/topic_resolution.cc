@@ -14,7 +14,7 @@
 #include "weir/engine/query/topic_columns.h"
 #include "weir/engine/topic_configs.h"
 #include "weir/sql/binder/statement/derived_columns.h"
-#include "weir/sql/binder/statement/direct_topics.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/streams/schema_registries.h"
 
 namespace weir::engine {

@@ -1,6 +1,6 @@
 // The part of QueryService that creates the plans that sessions cache.
+#include "weir/engine/query/query_results.h"
 #include "weir/engine/query/query_service.h"
-#include "weir/engine/query/result_columns.h"
 #include "weir/sql/generic_plan.h"
 
 namespace weir::engine {

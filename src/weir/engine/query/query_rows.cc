@@ -6,7 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/columnar/row.h"
-#include "weir/engine/query/result_columns.h"
+#include "weir/engine/query/query_results.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/json_key_scope.h"
 

@@ -1,4 +1,4 @@
-#include "weir/engine/query/result_columns.h"
+#include "weir/engine/query/query_results.h"
 
 #include "weir/engine/access/grant_plan.h"
 #include "weir/engine/connector/connector_report.h"

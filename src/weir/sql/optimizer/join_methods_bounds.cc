@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "weir/columnar/expression/conjuncts.h"
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/time/closing.h"
 #include "weir/streams/window_starts.h"

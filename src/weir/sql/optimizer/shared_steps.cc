@@ -8,7 +8,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 
 namespace weir::sql {
 namespace {

@@ -3,7 +3,7 @@
 
 #include "weir/sql/optimizer/rewrites.h"
 #include "weir/sql/optimizer/steps.h"
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/random_map.h"
 

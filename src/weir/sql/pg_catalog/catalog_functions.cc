@@ -12,7 +12,6 @@
 #include "weir/sql/function_tables.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/pg_catalog/object_names.h"
-#include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/pg_catalog/system_functions.h"
 #include "weir/sql/pg_catalog/system_settings.h"
 #include "weir/sql/pg_catalog/view_text.h"

@@ -1,4 +1,4 @@
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 
 #include <algorithm>
 

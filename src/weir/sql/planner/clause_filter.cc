@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/optimizer/rewrites.h"
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"

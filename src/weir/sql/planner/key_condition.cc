@@ -5,7 +5,7 @@
 
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/volatile.h"
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/column_origins.h"
 #include "weir/sql/planner/columns.h"
 

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/binder/statement/reader_view.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/pg_catalog/system_relations.h"
 #include "weir/sql/planner/as_of.h"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/functions/function.h"
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"

@@ -8,7 +8,7 @@
 #include "weir/columnar/expression/volatile.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/sql/optimizer/steps.h"
-#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {

@@ -47,7 +47,7 @@ class FunctionScope {
   Use use() const { return use_; }
   const Catalog& catalog() const { return catalog_; }
   SessionUse& session_use() { return session_use_; }
-  // The plain views that were planned for the statement's user (binder/statement/reader_view.h).
+  // The plain views that were planned for the statement's user (binder/statement/reader_view.cc).
   std::map<const Object*, ObjectPtr>& reader_views() { return reader_views_; }
   const FunctionCalls& calls() const { return calls_; }
   FunctionCalls take_calls() { return std::move(calls_); }

@@ -1,7 +1,7 @@
 // Binds CREATE VIEW and CREATE MATERIALIZED VIEW.
 #include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
-#include "weir/sql/binder/statement/reader_view.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
 

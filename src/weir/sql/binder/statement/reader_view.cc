@@ -1,4 +1,4 @@
-#include "weir/sql/binder/statement/reader_view.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,12 +1,11 @@
 // CREATE OR REPLACE and ALTER SOURCE ... REFRESH: the objects that depend on the old definition must be valid with the new one.
-#include "weir/sql/binder/statement/replace.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "weir/columnar/value_limit.h"
-#include "weir/sql/binder/statement/direct_topics.h"
+#include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/planning_budget.h"
