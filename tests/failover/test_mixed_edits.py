@@ -92,6 +92,7 @@ class EditUpgradeTest(ClusterTest):
         self.expect(lambda: node.query("SELECT owner <> '3', state FROM weir.jobs"), ["t|running"])
         mysql = self.enterContext(running_mysql())
         mysql.query("CREATE DATABASE shop", "CREATE TABLE shop.orders (id int PRIMARY KEY)")
+        mysql.create_user()
         capture = f"CREATE SOURCE db WITH (connector = 'mysql', url = '{mysql.url('shop')}', tables = 'orders')"
         for statement in (KEEPING, total("rebuilt"), capture):
             self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, statement)
