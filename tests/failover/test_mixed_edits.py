@@ -75,7 +75,7 @@ class EditUpgradeTest(ClusterTest):
         self.expect_total("kept", 3 + 4 + 6)
 
     def test_a_stopped_node_counts(self):
-        """Fails if the first statement, or one while the last node of the previous release is down, stores what it cannot read."""
+        """Fails if the first statement, or one while the last earlier node is down, stores what that node cannot read."""
         cluster = self.cluster = self.manage(Cluster(weir=os.environ["WEIR_PREVIOUS"])).grow(3)
         node = cluster[0]
         node.command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
