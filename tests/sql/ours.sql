@@ -24,3 +24,6 @@ SELECT pg_typeof(1::float(10)), TIME '12:00:00.75'::time(0);
 --> double precision|12:00:00.75
 SELECT (SELECT max((SELECT e.id FROM events e WHERE e.id = s.id))) FROM shoppers s;
 --> error: an aggregate of the outer query's columns is not supported in a subquery
+-- PostgreSQL rejects it too, with another message.
+SELECT 1, 2 UNION SELECT 3, 4 ORDER BY 99999999999999999999999;
+--> error: ORDER BY position 99999999999999999999999 is not in select list

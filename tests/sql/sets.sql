@@ -97,7 +97,3 @@ SELECT count(*) FROM (SELECT id FROM events LIMIT 5) few;
 SELECT sum(id) FROM (SELECT id FROM events ORDER BY id DESC LIMIT 3) last_ones;
 --> 33
 SELECT id FROM events LIMIT 0;
-
--- A position that does not fit an integer is not in the select list.
-SELECT 1, 2 UNION SELECT 3, 4 ORDER BY 99999999999999999999999;
---> error: ORDER BY position 99999999999999999999999 is not in select list
