@@ -70,11 +70,11 @@ class ScanTest(NodeTest):
         """Property: a descending limit is not short. Fails if records that gave its bound may vanish without an error."""
         node = self.start()
         node.create_topic("other")
-        node.produce_lines("other", ["x" * 100] * RECORDS)
+        node.produce_lines("other", ["x" * 5000] * RECORDS)
         latest = "SELECT n::text FROM v ORDER BY at DESC NULLS LAST LIMIT 2"
         session = self.enterContext(contextlib.closing(Connection(node.port + 3, "me", "weir")))
-        # The scan waits for the client, because of the wide rows.
-        declare = f"DECLARE c CURSOR WITH HOLD FOR ({latest}) UNION ALL SELECT repeat(_value, 20) FROM topics.other"
+        # The scan waits for the client, because the other topic exceeds all of its buffers.
+        declare = f"DECLARE c CURSOR WITH HOLD FOR ({latest}) UNION ALL SELECT _value FROM topics.other"
         self.assertEqual(session.run(f"{declare}; FETCH 1 FROM c").state, "")
         node.command("topic", "delete-records", "e", "--before", "end")
         self.send(range(RECORDS, RECORDS + 10))

@@ -37,6 +37,12 @@ describe("the demo's shop page", () => {
     await until(page, () => document.querySelectorAll('#products button').length === 24, 'all products are shown');
     return page;
   };
+  // In one step, because the page may replace its buttons at any time.
+  async function choose(page, id) {
+    const selector = `#products button[value="${id}"]`;
+    await page.waitForSelector(selector);
+    await page.evaluate((selector) => document.querySelector(selector).click(), selector);
+  }
   // Computed from the view of shop.sql, whose contents change until the demo ends.
   const recommends = (page, product_id) =>
     eventually(async () => {
@@ -65,10 +71,10 @@ describe("the demo's shop page", () => {
   test('two shoppers see their own recommendations', async () => {
     const [ada, ben] = [await open('Ada'), await open('Ben')];
     await until(ada, () => /[1-9]\d* sold/.test(document.getElementById('best_sellers').innerText), 'best sellers are shown');
-    await ada.click('#products button[value="1"]');
+    await choose(ada, 1);
     await recommends(ada, 1);
     await lists(ben, 'recommended', []);
-    await ben.click('#products button[value="2"]');
+    await choose(ben, 2);
     await recommends(ben, 2);
     await recommends(ada, 1);
     assert.deepEqual(await sql('SELECT shopper, product_id FROM liked ORDER BY shopper'), ['Ada', 1, 'Ben', 2]);

@@ -165,18 +165,19 @@ TEST_F(BadDay, an_accept_refused_for_ever_is_an_error) {
 // whose IPv6 address leads nowhere is then never reached.
 TEST_F(BadDay, a_silent_address_leaves_time_for_the_next) {
   EXPECT_EQ(run([](Environment& env, std::string) -> Task<int> {
-              const Result<std::unique_ptr<Listener>> good = co_await env.network.listen({"127.0.0.2", 0});
-              EXPECT_TRUE(good);
-              const uint16_t port = (*good)->local().port;
               SocketAddress address;
               auto& v4 = reinterpret_cast<sockaddr_in&>(address.storage);
               v4.sin_family = AF_INET;
               v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-              v4.sin_port = htons(port);
               address.size = sizeof v4;
               // A full backlog: the kernel drops what else comes.
               const Result<int> deaf = open_listening_socket(address, false, {.backlog = 0});
               EXPECT_TRUE(deaf) << deaf.error().describe();
+              // The port is chosen on 127.0.0.1, where other processes use many.
+              EXPECT_EQ(::getsockname(*deaf, reinterpret_cast<sockaddr*>(&v4), &address.size), 0);
+              const uint16_t port = ntohs(v4.sin_port);
+              const Result<std::unique_ptr<Listener>> good = co_await env.network.listen({"127.0.0.2", port});
+              EXPECT_TRUE(good);
               const Result<std::unique_ptr<Stream>> fills = co_await env.network.connect({"127.0.0.1", port}, Deadline::never());
               EXPECT_TRUE(fills);
               const Result<std::unique_ptr<Stream>> reached =
