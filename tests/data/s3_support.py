@@ -157,14 +157,19 @@ class Session(Handler):
         return status, body
 
 
+def initialize_store(server):
+    """Gives the server of a Session an empty bucket without faults."""
+    server.root, server.key_id, server.token, server.encryptions = "/lake/", KEY_ID, TOKEN, set()
+    server.objects, server.secret, server.has_conditional_writes = {}, SECRET, True
+    server.allows_deletes, server.clock_skew = True, 0
+    server.faults = {}  # for a pattern of "METHOD PATH", how its next requests fail
+
+
 class MemoryStoreTest(LakeTest):
     def setUp(self):
         super().setUp()
         self.store = serve_on_loopback(self, Session)
-        self.store.root, self.store.key_id, self.store.token, self.store.encryptions = "/lake/", KEY_ID, TOKEN, set()
-        self.store.objects, self.store.secret, self.store.has_conditional_writes = {}, SECRET, True
-        self.store.allows_deletes, self.store.clock_skew = True, 0
-        self.store.faults = {}  # for a pattern of "METHOD PATH", how its next requests fail
+        initialize_store(self.store)
         self.secrets = self.directory / "secrets"
         self.secrets.write_text(f"secret={SECRET}\ntoken={TOKEN}\nwrong=x\n")
         self.url = f"s3://lake/{PREFIX}"

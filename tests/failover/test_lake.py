@@ -39,8 +39,7 @@ class Lake(ConnectorTest):
     def start_store(self):
         """Returns the options of a sink."""
         self.store = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Session))
-        vars(self.store).update(objects={}, faults={}, secret=s3.SECRET, has_conditional_writes=True, allows_deletes=True)
-        vars(self.store).update(root="/lake/", token=s3.TOKEN, encryptions=set())
+        s3.initialize_store(self.store)
         vars(self.store).update(lock=threading.Lock(), before_put=lambda _: None, handle_error=lambda *_: None)
         threading.Thread(target=self.store.serve_forever, args=(0.02,), daemon=True).start()
         self.addCleanup(self.store.shutdown)
