@@ -3,7 +3,7 @@
 import json
 import subprocess
 
-from support.node import Node, NodeTest
+from support.node import SHARES_SQL, Node, NodeTest
 from support.secure_node import AuthenticatingNode
 
 FILE = """
@@ -14,22 +14,24 @@ CREATE MATERIALIZED VIEW total (direct, computed) AS SELECT sum(scaled(n)), sum(
 
 
 class FunctionsTest(NodeTest):
-    def test_name_becomes_built_in(self):
-        """Property: a function of an earlier release keeps its callers if its name is now built in."""
-        node = self.start_node()
-        node.query(
-            "CREATE FUNCTION renamed(a text, b text) RETURNS text LANGUAGE sql AS 'SELECT a || b'",
-            "CREATE VIEW caller AS SELECT renamed(a, '9') AS n FROM (VALUES ('1')) AS t (a)",
-        )
-        node.stop()
-        (path,) = node.work.glob("data/**/sql/objects")
-        catalog = json.loads(path.read_text().replace("renamed", "to_number"))
-        for entry in catalog["objects"]:
-            entry["planner"] = 6
-        path.write_text(json.dumps(catalog))
-        node.start()
-        self.assertEqual(node.query("SELECT n, to_number('1', '9') FROM caller"), ["19|19"])
-        self.assertEqual(node.query("DROP FUNCTION to_number CASCADE", "SELECT to_number('1', '9')"), ["1"])
+    if not SHARES_SQL:  # it edits the file `objects`
+
+        def test_name_becomes_built_in(self):
+            """Property: a function of an earlier release keeps its callers if its name is now built in."""
+            node = self.start_node()
+            node.query(
+                "CREATE FUNCTION renamed(a text, b text) RETURNS text LANGUAGE sql AS 'SELECT a || b'",
+                "CREATE VIEW caller AS SELECT renamed(a, '9') AS n FROM (VALUES ('1')) AS t (a)",
+            )
+            node.stop()
+            (path,) = node.work.glob("data/**/sql/objects")
+            catalog = json.loads(path.read_text().replace("renamed", "to_number"))
+            for entry in catalog["objects"]:
+                entry["planner"] = 6
+            path.write_text(json.dumps(catalog))
+            node.start()
+            self.assertEqual(node.query("SELECT n, to_number('1', '9') FROM caller"), ["19|19"])
+            self.assertEqual(node.query("DROP FUNCTION to_number CASCADE", "SELECT to_number('1', '9')"), ["1"])
 
     def test_dependents_follow_a_function(self):
         """Property: a changed body rebuilds its callers, also those outside its file, and an equivalent one keeps their state."""

@@ -2,7 +2,7 @@
 
 import json
 
-from support.node import NodeTest
+from support.node import SHARES_SQL, NodeTest
 
 NEW_FORMS = (
     "SELECT int8(id) AS n FROM t",
@@ -24,34 +24,36 @@ ROW = "INSERT INTO t VALUES (1, 1.0, '2026-01-01')"
 
 
 class ToolQueriesTest(NodeTest):
-    def test_version_6(self):
-        """Property: objects of planner version 6 keep their results and functions, and that version rejects the new forms."""
-        node = self.start_node()
-        node.query(
-            TABLE,
-            ROW,
-            "CREATE FUNCTION renamed(a int) RETURNS int RETURN a + 1",
-            "CREATE VIEW caller AS SELECT renamed(id) AS n FROM t",
-            "CREATE VIEW sets AS SELECT id AS a, id AS b FROM t GROUP BY a, ROLLUP (b)",
-            "CREATE VIEW firsts AS SELECT DISTINCT ON (id) generate_series(1, 2) AS n FROM t ORDER BY id",
-            *(f"CREATE VIEW form_{number} AS {form}" for number, form in enumerate(NEW_FORMS)),
-        )
-        counts = "SELECT (SELECT count(b) FROM sets), (SELECT count(*) FROM firsts)"
-        self.assertEqual(node.query(counts), ["1|2"])
-        node.stop()
-        (path,) = node.work.glob("data/**/sql/objects")
-        catalog = json.loads(path.read_text().replace("renamed", "date"))
-        for entry in catalog["objects"]:
-            entry["planner"] = 6
-        path.write_text(json.dumps(catalog))
-        node.start()
-        self.assertEqual(node.query(counts, "SELECT n, date(2) FROM caller"), ["2|1", "2|3"])
-        for name in ("date", "to_number", "gen_random_uuid"):  # a file of that version loads again
-            node.query(f"CREATE OR REPLACE FUNCTION {name}(a int) RETURNS int RETURN a + 1")
-            self.assertEqual(node.query(f"SELECT {name}(2)"), ["3"])
-        for number, form in enumerate(NEW_FORMS):
-            with self.subTest(form):
-                self.assertIn("could not be loaded", node.psql(f"SELECT * FROM form_{number}").stderr)
+    if not SHARES_SQL:  # it edits the file `objects`
+
+        def test_version_6(self):
+            """Property: objects of planner version 6 keep their results and functions, and that version rejects the new forms."""
+            node = self.start_node()
+            node.query(
+                TABLE,
+                ROW,
+                "CREATE FUNCTION renamed(a int) RETURNS int RETURN a + 1",
+                "CREATE VIEW caller AS SELECT renamed(id) AS n FROM t",
+                "CREATE VIEW sets AS SELECT id AS a, id AS b FROM t GROUP BY a, ROLLUP (b)",
+                "CREATE VIEW firsts AS SELECT DISTINCT ON (id) generate_series(1, 2) AS n FROM t ORDER BY id",
+                *(f"CREATE VIEW form_{number} AS {form}" for number, form in enumerate(NEW_FORMS)),
+            )
+            counts = "SELECT (SELECT count(b) FROM sets), (SELECT count(*) FROM firsts)"
+            self.assertEqual(node.query(counts), ["1|2"])
+            node.stop()
+            (path,) = node.work.glob("data/**/sql/objects")
+            catalog = json.loads(path.read_text().replace("renamed", "date"))
+            for entry in catalog["objects"]:
+                entry["planner"] = 6
+            path.write_text(json.dumps(catalog))
+            node.start()
+            self.assertEqual(node.query(counts, "SELECT n, date(2) FROM caller"), ["2|1", "2|3"])
+            for name in ("date", "to_number", "gen_random_uuid"):  # a file of that version loads again
+                node.query(f"CREATE OR REPLACE FUNCTION {name}(a int) RETURNS int RETURN a + 1")
+                self.assertEqual(node.query(f"SELECT {name}(2)"), ["3"])
+            for number, form in enumerate(NEW_FORMS):
+                with self.subTest(form):
+                    self.assertIn("could not be loaded", node.psql(f"SELECT * FROM form_{number}").stderr)
 
     def test_dependent_column_and_clock(self):
         """Property: a view that groups by a primary key follows the other columns, and only a plain view may call age(x)."""
