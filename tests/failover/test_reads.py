@@ -60,3 +60,25 @@ class ReadsTest(ClusterTest):
         self.assertEqual(cluster.owner("v"), last)
         for client in clients:
             self.assertEqual(client.changes(2), ["-1 north 11", "1 north 12"])
+
+    def test_refresh_makes_the_state_durable(self):
+        """Property: records can be deleted after REFRESH at any node, even those that changed no row, and even if the owner
+        crashes at once. Fails if the view stops because it has to read them again."""
+        cluster = self.start_cluster()
+        cluster[0].create_topic("e")
+        cluster[0].query(
+            "CREATE SOURCE e (n int) WITH (topic = 'e')", "CREATE MATERIALIZED VIEW v AS SELECT sum(n) FROM e WHERE n > 0"
+        )
+        for is_at_owner, n in ((True, 7), (False, 0)):
+            owner = cluster.owner("v")
+            node = owner if is_at_owner else cluster.live(owner)
+            node.query("REFRESH MATERIALIZED VIEW v")
+            for _ in range(2):  # a job stores the first record after a pause at once, and defers the second
+                node.produce("e", [{"value": {"n": n}}])
+            node.request("/sql", "REFRESH MATERIALIZED VIEW v")
+            owner.pause(owner.pids("sql"))
+            other = cluster.live(owner)
+            other.command("topic", "delete-records", "e", "--before", "end")
+            owner.kill("sql")
+            owner.resume()
+            self.assertEqual(other.query("REFRESH MATERIALIZED VIEW v", "SELECT * FROM v"), ["14"])

@@ -52,10 +52,7 @@ bool JobReports::answer_requests() {
     }
     state.answered = state.pending;
     is_waiting = is_waiting || state.answered != known->request;
-    for (const DataflowDefinition& dataflow : job->spec().dataflows) {
-      if (const streams::View* const view = is_running ? job->view(dataflow.name) : nullptr)
-        job->job().durable_epoch_tracker()->request(view->changed_epoch());
-    }
+    if (is_running) job->job().durable_epoch_tracker()->request(epoch);
   }
   return is_waiting;
 }

@@ -233,7 +233,7 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return StatementResult{.tag = prepared->tag, .text = std::move(shown), .warnings = std::move(warnings)};
   }
   if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
-    WEIR_CO_CHECK(co_await refresh_views(&context_, deployment_, prepared->reads, control));
+    WEIR_CO_CHECK(co_await refresh_views(&context_, deployment_, prepared->reads, control, Refresh::kDurable));
     std::vector<WarningSubject> subjects{warnings_.subject(prepared->reads.front())};
     Warnings warnings = co_await warnings_.all(std::move(subjects), &queries->caller);
     co_return StatementResult{.tag = prepared->tag, .text = "", .warnings = std::move(warnings)};

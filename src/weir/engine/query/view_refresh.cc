@@ -10,6 +10,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
+#include "weir/streams/job/durable_epoch_tracker.h"
 
 namespace weir::engine {
 namespace {
@@ -82,7 +83,7 @@ struct RefreshFailures {
 
 // `is_read` also waits for the rows at this process. Returns false if the view has stopped.
 Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deployment, std::string name, bool is_read,
-                                      RefreshFailures* failures, QueryControl* control) {
+                                      Refresh until, RefreshFailures* failures, QueryControl* control) {
   runtime::Executor& executor = context->env.executor;
   const DataflowDefinition* const dataflow = deployment->objects().dataflow(name);
   if (dataflow == nullptr) co_return false;
@@ -103,6 +104,11 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
     epoch_without_lag = std::min(epoch_without_lag, status.frontier.epoch);
     return status.frontier.epoch > epoch_without_lag;
   };
+  std::optional<uint64_t> current_epoch;  // since which the view has been current
+  const auto is_done = [&](bool is_current_now, const streams::JobStatus& status) {
+    current_epoch = is_current_now ? current_epoch.value_or(status.frontier.epoch) : std::optional<uint64_t>();
+    return current_epoch && (until == Refresh::kVisible || status.failure || status.durable_epoch >= *current_epoch);
+  };
   for (Duration pause = kRefreshCheck;;) {
     const ObjectEntry* const entry = deployment->objects().entry(name);
     if (entry == nullptr || entry->job == 0 || entry->pause) co_return false;
@@ -113,7 +119,9 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
       first_epoch = first_epoch.value_or(status.frontier.epoch);
       // The epoch that was running at the start may have missed the last changes of the views that it reads.
       const bool has_inputs = job.spec().inputs.empty() || status.input_epoch >= *first_epoch + 2;
-      if (has_inputs && !entry->previous && is_current(job.spec(), status, job.has_caught_up(name))) co_return true;
+      if (is_done(has_inputs && !entry->previous && is_current(job.spec(), status, job.has_caught_up(name)), status))
+        co_return true;
+      job.job().durable_epoch_tracker()->request(current_epoch.value_or(0));
       if (failures->has_lasted(status, executor.now())) co_return false;
       if ((!has_inputs && status.frontier.epoch < *first_epoch + 2) || status.frontier.epoch == epoch_without_lag) job.wake();
     } else {
@@ -125,7 +133,10 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
       const ObjectReport* const report = spec != nullptr ? deployment->published(id, name) : nullptr;
       if (report != nullptr && (report->is_stopped || !report->is_open)) co_return false;
       if (report != nullptr && failures->has_lasted(report->status, executor.now())) co_return false;
-      if (report != nullptr && !is_replacing && is_current(*spec, report->status, report->has_caught_up)) {
+      // An owner of an earlier release stores only the epochs that change something.
+      if (context->member_support().planner_version <= 6) until = Refresh::kVisible;
+      if (report != nullptr &&
+          is_done(!is_replacing && is_current(*spec, report->status, report->has_caught_up), report->status)) {
         if (!is_read) co_return true;
         const uint64_t epoch = std::max(report->changed_epoch, report->status.durable_epoch);
         WEIR_CO_TRY(const bool has_arrived, co_await wait_for_local_epoch(context, deployment, name, epoch, control));
@@ -142,7 +153,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
 }  // namespace
 
 Task<Result<void>> refresh_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names,
-                                 QueryControl* control) {
+                                 QueryControl* control, Refresh until) {
   // Each view, with the member of `names` that reads it. Errors name only those.
   std::vector<std::pair<std::string, std::string>> views;
   std::map<std::string, std::string> needed;
@@ -162,7 +173,7 @@ Task<Result<void>> refresh_views(EngineContext* context, CurrentReads deployment
   RefreshFailures failures;
   for (const auto& [view, reader] : views) {
     WEIR_CO_TRY(const bool is_running,
-                co_await wait_until_current(context, deployment, view, read_here.contains(view), &failures, control));
+                co_await wait_until_current(context, deployment, view, read_here.contains(view), until, &failures, control));
     if (is_running) continue;
     co_return fail(
         SqlState::kObjectNotInPrerequisiteState,
