@@ -40,7 +40,7 @@ class LongSqlTest(MirrorTest):
         takeover = bytes([1, 1 | 2 | 8 | 16, 2]) + b"\1" * 16 + bytes(16) + b"\xff" * 8 + bytes(16)
         a.append(UNUSED_JOB, [(takeover, b"")])
         set_hold(a, "true")
-        wait(lambda: re.search(f"not yet released.*: {UNUSED_JOB}\n", mirror.run("promote", "--timeout", "1s").stderr))
+        wait(lambda: re.search(f"not yet released.*: {UNUSED_JOB};", mirror.run("promote", "--timeout", "1s").stderr))
         a.delete_topic(UNUSED_JOB)
         a.create_topic(UNUSED_JOB)
         mirror.promote()
