@@ -171,7 +171,7 @@ class ClusterFaultsTest(TierTest):
         cluster = self.start_cluster(3, *RELEASE_4_4, "weir.balance.auto=false")
         first, second, third = cluster.members
         configure(first)
-        place(first, "t", 1, 2)
+        place(first, "t", 1, 2, 3)  # below min.insync.replicas, a new leader could not advance its high watermark
         place(first, "dlq.g", 3)
         first.produce_lines("t", VALUES)
         consume(first, 3, "--reject")
