@@ -84,7 +84,7 @@ Error Runner::report(const std::string& endpoint, const Error& cause) {
 Task<Result<ServedEndpointPtr>> Runner::find(std::string name) {
   const Result<engine::EndpointAccess*> engine = backend_.engine();
   if (!engine) co_return fail(ErrorCode::kUnavailable, "the server is starting or stopping");
-  engine_ = *engine;
+  if (engine_ != *engine) engine_ = *engine;  // the engine's shard reads it during calls
   const MonoTime now = environment_.executor.now();
   if (const auto found = entries_.find(name); found != entries_.end() && engine_->is_current(*found->second.endpoint)) {
     Entry& entry = found->second;
