@@ -16,4 +16,4 @@ weir_add_test(sql_cached_plans ci sql COMMAND ${here}/cached_plans --weir ${WEIR
 weir_add_test(sql_access_paths ci sql SLOTS 3 COMMAND ${here}/access_paths --weir ${WEIR_PROGRAM})
 weir_add_test(sql_subscriptions ci sql COMMAND ${here}/subscriptions --weir ${WEIR_PROGRAM})
 weir_add_test(sql_extremes ci sql SLOTS 3 COMMAND ${here}/extremes --weir ${WEIR_PROGRAM} --calls 700 --rows 48 --constants 1 --views 0.02)
-weir_add_test(long_sql_extremes full sql SLOTS 3 LIMIT 5400 COMMAND ${here}/extremes --weir ${WEIR_PROGRAM} --seed 2 --minutes 60)
+weir_add_test(long_sql_extremes full sql SLOTS 3 LIMIT 5400 COMMAND ${here}/extremes --weir ${WEIR_PROGRAM} --seed 2 --seeds 40)

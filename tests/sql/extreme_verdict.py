@@ -39,9 +39,9 @@ def both_succeed(theirs: Outcome, ours: Outcome) -> bool:
 
 
 def differ_by_one(theirs: Outcome, ours: Outcome) -> bool:
-    """PostgreSQL's integer is the next after Weir's."""
+    """PostgreSQL's integer is the next after Weir's, and wraps around after the largest."""
     values = [row[0] for row in theirs.rows + ours.rows if row[0]]
-    return len(values) == 2 and int(values[0]) == int(values[1]) + 1
+    return len(values) == 2 and (int(values[0]) - int(values[1])) % 2**32 == 1
 
 
 def are_close(theirs: Outcome, ours: Outcome) -> bool:
@@ -82,7 +82,7 @@ EXTREME_DIFFERENCES = [
     Difference("also in intermediate results", "", rejected("22003", "value overflows numeric format")),
     Difference("38 digits, no NaN, no infinity", r"e-\d+'::text AS numeric", rejected("22P02")),
     Difference("the latest timestamp", "", lambda theirs, ours: bool(ours.state and re.search(r"\b2942[4-7]\d-", str(theirs)))),
-    Difference("a zone's offset moves past the latest", r"'294247-[^']*'::timestamp", rejected("22008", "^timestamp out of")),
+    Difference("a zone's offset moves past the latest", r"'294247-[^']*'::timestamp|timestamp(tz)?_\d [<=>]+ timestamp", rejected("22008", "^timestamp out of")),
     Difference(
         "time arithmetic that exceeds 64 bits",
         r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi"
@@ -102,12 +102,12 @@ EXTREME_DIFFERENCES = [
     Difference("days or months in the `RANGE` offset of a `time`", r"BY time_.* RANGE .*(day|month|year)", always),
     Difference("an unknown unit or time zone in a constant", r"infinity|NULL", rejected("22023", "not recognized")),
     Difference("the flag `g` in `regexp_match`", r"regexp_.*'g'::text\)", only_postgres_fails("22023")),
-    Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e-?\d+|\d{19})'::float8", differ_by_one),
+    Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e-?\d+|\d{19})'::(float8|numeric)", differ_by_one),
     Difference("NULL in a JSON path", r"(::jsonb \?[&|] |jsonb_exists_).*NULL", both_succeed),
     Difference("a date after the latest timestamp", r" [<=>]+ | RANGE ", rejected("22008", "date out of range for timestamp")),
     Difference("a malformed date or interval", r"'[%.\\][^']*'::text AS interval", rejected("22007")),
     Difference("May differ in the last digits", STATISTICS, are_close),
-    Difference("where large terms cancel", r"\b(corr|covar_\w+|regr_\w+)\(.*(\de\d|\d{5}|FROM t)", both_are_finite),
+    Difference("where large terms cancel", r"\b(corr|covar_\w+|regr_\w+)\(.*(\de-?\d|\d{5}|FROM t)", both_are_finite),
     Difference("if another input is NaN or infinite", STATISTICS + ".*(NaN|Infinity)", only_postgres_fails("22003")),
     Difference(
         "if another input is NaN or infinite",
@@ -119,7 +119,7 @@ EXTREME_DIFFERENCES = [
     Difference("`*` as a width in `format`", r"format\(", rejected("22023", r'specifier "\*"')),
     Difference("Keeps its spelling", r"\de-?\d{6,}'::text AS jsonb", only_postgres_fails("22003")),
     Difference(EXACT, r"overlay\(.*'214748364\d'|radians\('-?5e-324", only_postgres_fails("22003")),
-    Difference(EXACT, r"generate_series.*::interval|(date_trunc.*|CAST\()'4714-", only_postgres_fails("22008")),
+    Difference(EXACT, r"generate_series.*::interval|(date_trunc.*|CAST\(|timestamptz\()'4714-", only_postgres_fails("22008")),
     Difference(EXACT, r"(?i)to_char.*::(int\d|numeric), '.*(rn|v)", only_postgres_fails("22003")),
     Difference("an interval as a time zone", r"timezone\('[^']*seconds", always),
     Difference("an invalid `ESCAPE` string", r"NULL::text LIKE|LIKE text_", only_postgres_fails("22025")),
