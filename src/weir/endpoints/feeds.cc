@@ -136,7 +136,7 @@ void Feeds::remove(const Feed& feed) {
 
 Task<Result<std::unique_ptr<http::EventFeed>>> Feeds::subscribe(ServedEndpointPtr endpoint, std::vector<columnar::Value> values,
                                                                 Subscriber subscriber) {
-  WEIR_CO_TRY(engine_, runner_.backend().engine());
+  WEIR_CO_CHECK(runner_.backend().engine());
   const FeedPtr feed = feed_for(endpoint, std::move(values), subscriber.caller);
   std::unique_ptr<http::EventFeed> stream = std::make_unique<Stream>(*this, feed, subscriber);
   while (feed->version == 0 && !feed->end_reason) (void)co_await feed->changed.wait(environment_.executor);
@@ -179,7 +179,7 @@ Task<Result<bool>> Feeds::refresh(Feed* feed) {
 Task<void> Feeds::maintain(Feeds* self, FeedPtr feed) {
   runtime::Executor& executor = self->environment_.executor;
   const runtime::StopToken stop = self->stop_.token();
-  co_await self->runner_.call([&] { self->engine_->watch(feed->id, feed->endpoint, feed->values); });
+  co_await self->runner_.call([&] { self->runner_.engine().watch(feed->id, feed->endpoint, feed->values); });
   while (!feed->end_reason && !stop.stop_requested()) {
     const MonoTime began = executor.now();
     const Result<bool> is_current = co_await self->refresh(feed.get());
@@ -191,7 +191,7 @@ Task<void> Feeds::maintain(Feeds* self, FeedPtr feed) {
   }
   feed->end({ErrorCode::kUnavailable, "the server is stopping"});
   self->remove(*feed);
-  co_await self->runner_.call([&] { self->engine_->unwatch(feed->id); });
+  co_await self->runner_.call([&] { self->runner_.engine().unwatch(feed->id); });
 }
 
 // Has the feeds of an endpoint refresh themselves if it has changed, or has become stale or current.
@@ -213,7 +213,8 @@ Task<void> Feeds::check_endpoints() {
 Task<void> Feeds::follow_changes(Feeds* self) {
   runtime::Executor& executor = self->environment_.executor;
   for (MonoTime next_check = executor.now(); !self->by_id_.empty() && !self->stop_.stop_requested();) {
-    const std::vector<uint64_t> ids = co_await self->runner_.call([&] { return self->engine_->changed(Runner::kLeaseTime); });
+    const std::vector<uint64_t> ids =
+        co_await self->runner_.call([&] { return self->runner_.engine().changed(Runner::kLeaseTime); });
     for (size_t i = 0; i < ids.size(); ++i) {
       if (const auto found = self->by_id_.find(ids[i]); found != self->by_id_.end()) found->second->outdated.set();
       if ((i + 1) % kWakeUpsPerTurnMax == 0) co_await runtime::yield(executor);

@@ -70,7 +70,6 @@ class Feeds {
   runtime::Environment& environment_;
   Runner& runner_;
   FairMemory& memory_;
-  engine::EndpointAccess* engine_ = nullptr;
   std::map<std::string, Group> groups_;
   std::map<uint64_t, FeedPtr> by_id_;
   uint64_t last_id_ = 0;

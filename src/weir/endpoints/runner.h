@@ -65,6 +65,7 @@ class Runner {
     return runtime::call(backend_.own_shard(), backend_.engine_shard(), std::move(fn));
   }
   const Backend& backend() const { return backend_; }
+  engine::EndpointAccess& engine() const { return *engine_; }  // after find() has succeeded
 
  private:
   struct CachedPlan {
