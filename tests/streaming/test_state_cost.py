@@ -20,6 +20,7 @@ TINY = "CREATE MATERIALIZED VIEW tiny AS SELECT count(*) AS n FROM e"
 ORDERED = "CREATE MATERIALIZED VIEW ordered AS SELECT min(note) AS first, sum(n) AS n FROM large WHERE n = 1"
 KEYS = 40_000
 SMALL_BYTES = 100_000
+SPILLED_BYTES_MIN = 1_000_000  # ThreadSanitizer alone writes 512 KiB at startup
 FALLBACK = "reading the log instead"
 
 
@@ -161,7 +162,7 @@ class StateCost(NodeTest):
                 change(cache)
             node.start()
             self.assertEqual(node.log.count(FALLBACK) - fallbacks, 1 if change else 0)
-            self.assertEqual(transferred(node, "wchar") > SMALL_BYTES, change is not None)
+            self.assertEqual(transferred(node, "wchar") > SPILLED_BYTES_MIN, change is not None)
             self.assertEqual(
                 node.query("SELECT count(*), sum(n) FROM large", "SELECT * FROM ordered", "SELECT n FROM tiny"),
                 [f"{KEYS}|{KEYS + updated}", f"{note_of(updated)}|{KEYS - updated}", str(KEYS + updated)],
