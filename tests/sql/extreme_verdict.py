@@ -82,7 +82,11 @@ EXTREME_DIFFERENCES = [
     Difference("also in intermediate results", "", rejected("22003", "value overflows numeric format")),
     Difference("38 digits, no NaN, no infinity", r"e-\d+'::text AS numeric", rejected("22P02")),
     Difference("the latest timestamp", "", lambda theirs, ours: bool(ours.state and re.search(r"\b2942[4-7]\d-", str(theirs)))),
-    Difference("a zone's offset moves past the latest", r"'294247-[^']*'::timestamp|timestamp(tz)?_\d [<=>]+ timestamp", rejected("22008", "^timestamp out of")),
+    Difference(
+        "a zone's offset moves past the latest",
+        r"'294247-[^']*'::timestamp|timestamp(tz)?_\d [<=>]+ timestamp",
+        rejected("22008", "^timestamp out of"),
+    ),
     Difference(
         "time arithmetic that exceeds 64 bits",
         r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi"
