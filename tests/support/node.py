@@ -202,6 +202,11 @@ class Node(Server):
 class SqlRunner(Node):
     """`weir sql run`. Its `arguments` name the file and the brokers."""
 
+    def is_ready(self):
+        """/views already answers while the file is loaded, which is before the SQL port and the endpoints are open."""
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(self.url + "/readyz", timeout=WAIT_SECONDS):
+            return True
+
     def share_sql(self):
         self.arguments += ["--group", "runners"]
         self.restart(signal.SIGTERM)
