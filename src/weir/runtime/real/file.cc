@@ -15,6 +15,9 @@
 namespace weir::runtime {
 namespace {
 
+// A larger write, such as the state of a view, takes milliseconds even into the page cache. Record batches are smaller by default.
+constexpr uint64_t kInlineWriteBytesMax = 2ull << 20;
+
 struct Done {
   size_t count = 0;
   int error = 0;  // errno, 0 when all went well
@@ -195,7 +198,7 @@ Task<Result<void>> RealFile::write_at(uint64_t position, std::span<const ByteVie
   int error;
   const auto write = [fd = descriptor_->fd, position, parts] { return write_all_parts(fd, position, parts); };
   RealShardPool* const shards = accounts_->shards;
-  if (accounts_->dirty_bytes > kDirtyBytesMax) {
+  if (count > kInlineWriteBytesMax || accounts_->dirty_bytes > kDirtyBytesMax) {
     error = co_await offload_.run(loop_, write);
   } else if (const size_t shard = shards == nullptr ? kControlShard : shards->place_work(count); shard != kControlShard) {
     error = co_await call(shards->shard(kControlShard), shards->shard(shard), write);

@@ -267,7 +267,7 @@ TEST(RealDisk, writes_beyond_the_dirty_bound) {
   process.run(
       [](Environment& env, std::string path) -> Task<int> {
         const Result<std::unique_ptr<File>> file = co_await env.disk.open(path, OpenMode::kCreate);
-        const Bytes block(4 << 20, std::byte{7});
+        const Bytes block(1 << 20, std::byte{7});
         const ByteView part(block);
         const size_t blocks = kDirtyBytesMax / block.size() + 4;
         for (size_t i = 0; i < blocks; ++i) {
@@ -280,6 +280,36 @@ TEST(RealDisk, writes_beyond_the_dirty_bound) {
         Bytes last(16);
         const Result<size_t> count = co_await (*file)->read_at(blocks * block.size() - 16, last);
         EXPECT_TRUE(count && *count == 16 && last[15] == std::byte{7});
+        co_return 0;
+      },
+      path);
+  ::unlink(path.c_str());
+}
+
+// Property: other tasks run during a large write, but not during a small one. Fails if a view's state blocks the shard.
+TEST(RealDisk, a_large_write_does_not_block_the_shard) {
+  RealProcess process;
+  const std::string path = testing::TempDir() + "weir-large-" + std::to_string(::getpid());
+  process.run(
+      [](Environment& env, std::string path) -> Task<int> {
+        const Result<std::unique_ptr<File>> file = co_await env.disk.open(path, OpenMode::kCreate);
+        for (const bool is_large : {false, true}) {
+          const Bytes block((is_large ? 3 : 1) << 20, std::byte{7});
+          const ByteView part(block);
+          bool has_run = false;
+          TaskGroup others(env.executor);
+          others.spawn(
+              [](bool* flag) -> Task<void> {
+                *flag = true;
+                co_return;
+              },
+              &has_run);
+          const Result<void> written = co_await (*file)->write_at(0, {&part, 1});
+          EXPECT_TRUE(written);
+          EXPECT_EQ(has_run, is_large);
+          EXPECT_EQ((*file)->size().value_or(0), block.size());
+          (void)co_await others.join();
+        }
         co_return 0;
       },
       path);

@@ -12,9 +12,6 @@ using runtime::OpenMode;
 
 namespace {
 
-// A large record is written in pieces of 4 MiB, because a write blocks the shard.
-constexpr size_t kLogPartsPerWrite = 64;
-
 std::vector<ByteView> file_parts_of(const EncodedEpoch& encoded) {
   std::vector<ByteView> parts = {encoded.catalog};
   for (const ByteView part : encoded.record.parts()) parts.push_back(part);
@@ -92,15 +89,7 @@ Task<Result<void>> EpochLog::write() {
   if (prepared_->begins_cycle) WEIR_CO_CHECK(co_await begin_file());
   const std::shared_ptr<LogFile> file = files_.back();
   const std::vector<ByteView> parts = file_parts_of(*prepared_);
-  Result<void> written;
-  uint64_t position = size_bytes_;
-  for (std::span<const ByteView> left = parts; written && !left.empty();) {
-    if (position > size_bytes_) co_await runtime::yield(env_.executor);
-    const std::span<const ByteView> some = left.first(std::min(left.size(), kLogPartsPerWrite));
-    written = co_await file->file->write_at(position, some);
-    for (const ByteView part : some) position += part.size();
-    left = left.subspan(some.size());
-  }
+  const Result<void> written = co_await file->file->write_at(size_bytes_, parts);
   if (!written) {
     // An unknown part of the record was written.
     WEIR_CO_CHECK(co_await file->file->truncate(size_bytes_));
