@@ -45,6 +45,10 @@ SELECT to_date('2025-07-09 +14', 'YYYY-MM-DD TZH'), to_date('2025-07 3', 'YYYY-M
 --> 2025-07-09|2025-07-15|2024-12-31
 SELECT to_timestamp('2025 1.2345', 'YYYY SS.FF3'), to_timestamp('1995 1.2345', 'YYYY SS.FF3'), to_timestamp('2025 1.020.001230', 'YYYY SS.MS.US');
 --> 2025-01-01 00:00:01.235+00|1995-01-01 00:00:01.234+00|2025-01-01 00:00:01.02123+00
+SELECT to_timestamp('36002025', 'SSSSYYYY'), to_timestamp('863992025', 'SSSSSYYYY'), to_timestamp('86399 2025', 'SSSS YYYY');
+--> 2025-01-01 01:00:00+00|2025-01-01 23:59:59+00|2025-01-01 23:59:59+00
+SELECT to_timestamp('112', 'JHH24'), to_timestamp('2460000 12', 'J HH24');
+--> 4714-11-25 12:00:00+00 BC|2023-02-24 12:00:00+00
 SELECT to_date('2025 366', 'YYYY DDD');
 --> error: date/time field value out of range: "2025 366"
 SELECT to_date('38', 'DDD');

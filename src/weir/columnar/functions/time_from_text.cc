@@ -180,7 +180,7 @@ class TimeReader {
       take_fraction(index, number.digits);
       if (name != "US") read_.precision = number.digits;
     } else if (name.starts_with("SSSS")) {
-      const int64_t seconds = take_digits(index, 5);
+      const int64_t seconds = take_digits(index, handles_edge_cases_ ? name.size() : 5);
       set(read_.hour, seconds / 3600);
       set(read_.minute, seconds / 60 % 60);
       set(read_.second, seconds % 60);
@@ -205,7 +205,7 @@ class TimeReader {
     const TimeNumber& number = *pieces_[index].number;
     const auto* const plain = std::ranges::find(kPlain, number.name, &Plain::name);
     if (plain != std::end(kPlain)) {
-      set(read_.*plain->value, take_digits(index, number.name == "J" ? 7 : number.digits));
+      set(read_.*plain->value, take_digits(index, number.name == "J" && !handles_edge_cases_ ? 7 : number.digits));
     } else if (number.name == "MM" || number.name == "DD") {
       set(number.name == "MM" ? read_.month : read_.day, take_digits(index, number.digits));
     } else if (number.name == "ID") {
