@@ -124,6 +124,8 @@ EXTREME_DIFFERENCES = [
     Difference("Keeps its spelling", r"\de-?\d{6,}'::text AS jsonb", only_postgres_fails("22003")),
     Difference(EXACT, r"overlay\(.*'214748364\d'|radians\('-?5e-324", only_postgres_fails("22003")),
     Difference(EXACT, r"generate_series.*::interval|(date_trunc.*|CAST\(|timestamptz\()'4714-", only_postgres_fails("22008")),
+    Difference(EXACT, r"'J0'::text AS timestamptz", only_postgres_fails("22008")),
+    Difference(EXACT, r"regr_avg[xy]\(.*float8", only_postgres_fails("22003")),
     Difference(EXACT, r"(?i)to_char.*::(int\d|numeric), '.*(rn|v)", only_postgres_fails("22003")),
     Difference("an interval as a time zone", r"timezone\('[^']*seconds", always),
     Difference("an invalid `ESCAPE` string", r"NULL::text LIKE|LIKE text_", only_postgres_fails("22025")),
