@@ -37,13 +37,18 @@ describe('endpoints', () => {
     await page.goto(origin);
     return page;
   };
-  // The page's `results` are the products of each result.
+  // The page's `results` are the products of each result, unless only `stale` has changed, as it does when a new view catches up.
   const follow = async (url, get_token) => {
     const page = await open(allowed);
     await page.exposeFunction('get_token', get_token);
     await page.evaluate((url) => {
       globalThis.results = [];
-      void globalThis.follow(url, globalThis.get_token, ({ rows }) => globalThis.results.push(rows.map((row) => row.product)));
+      let was_stale;
+      void globalThis.follow(url, globalThis.get_token, ({ rows, stale }) => {
+        const products = rows.map((row) => row.product);
+        if (stale === was_stale || String(products) !== String(globalThis.results.at(-1))) globalThis.results.push(products);
+        was_stale = stale;
+      });
     }, url);
     await until(page, () => globalThis.results.length, 'the first result arrives');
     return page;
