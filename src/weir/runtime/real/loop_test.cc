@@ -30,18 +30,18 @@ TEST(RealLoop, timers_in_order) {
   RealLoop loop;
   TaskGroup group(loop);
   std::vector<int> order;
-  const MonoTime start = loop.now();
   for (const int after : {3, 1, 2, 5, 4}) {
     group.spawn(
-        [](RealLoop* loop, std::vector<int>* order, MonoTime start, int after) -> Task<void> {
-          const MonoTime when = start + Duration(after * 2ms);
+        [](RealLoop* loop, std::vector<int>* order, int after) -> Task<void> {
+          // All five start in the first turn, and now() is constant within a turn, so no deadline has passed yet.
+          const MonoTime when = loop->now() + Duration(after * 2ms);
           const Result<void> slept = co_await sleep_until(*loop, when);
           EXPECT_TRUE(slept);
           EXPECT_GE(loop->now(), when);
           order->push_back(after);
           if (order->size() == 5) loop->stop();
         },
-        &loop, &order, start, after);
+        &loop, &order, after);
   }
   loop.run();
   EXPECT_THAT(order, ElementsAre(1, 2, 3, 4, 5));
