@@ -199,3 +199,14 @@ class Copies(ViewCostTest):
         self.start()
         self.node.query("CREATE ALERT seen AS SELECT k FROM totals DELAY '1 hour'")
         self.eventually(lambda: self.memory("seen") - self.step("seen", "totals")["memory_bytes"] > 32 * ROWS, True)
+
+    def test_an_alert_that_stops_at_the_memory_limit_names_the_remedy(self):
+        """Fails if the reason omits REBUILD, or if the rebuilt alert still keeps a copy of the view's groups."""
+        self.node = self.start_node("weir.sql.memory.max=2097152")
+        view = "CREATE MATERIALIZED VIEW sums AS SELECT k, sum(n) AS n FROM visits GROUP BY k"
+        self.node.query(f"{TABLE}; {view}; CREATE ALERT large AS SELECT k FROM sums WHERE n > 1")
+        for first in range(0, 2 * ROWS, ROWS_PER_INSERT):
+            self.node.query(f"INSERT INTO visits SELECT k, 1 FROM generate_series({first}, {first + ROWS_PER_INSERT - 1}) AS k")
+        self.eventually(lambda: "ALTER ALERT ... REBUILD" in self.node.log, True)
+        self.node.query("ALTER ALERT large REBUILD", "INSERT INTO visits VALUES (7, 1)")
+        self.eventually(lambda: len(self.node.request("/api/firings")["firings"]), 1)

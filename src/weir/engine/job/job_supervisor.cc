@@ -151,6 +151,9 @@ void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const s
     }
     const std::string_view subject = dataflow.name == over.dataflow ? "" : "the copy of a view that it reads is too large: ";
     entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
+    if (entry->kind == sql::ObjectKind::kAlert && !dataflow.sources.empty())
+      entry->pause->reason +=
+          ". If it was created together with a view that it reads, run ALTER ALERT ... REBUILD to use that view";
     context_.env.log.error("{} \"{}\" has stopped: {}", name_of(entry->kind), entry->name, entry->pause->reason);
     resumptions_[entry->name].extend(context_.env.executor.now());
   }
