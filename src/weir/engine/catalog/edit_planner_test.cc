@@ -125,5 +125,28 @@ TEST(EditPlanner, outputs_keep_the_whole_history_until_accepted) {
   }
 }
 
+// Property: the three newest versions that were rolled back can be restored with their state, and an older one is rebuilt.
+TEST(EditPlanner, keeps_three_reverted_versions) {
+  for (const int attempts : {2, 3, 4}) {
+    SCOPED_TRACE(attempts);
+    EditedPipeline pipeline;
+    const auto load = [&](int limit) {
+      pipeline.load("file", fmt::format("CREATE SOURCE e (k int, v int) WITH (topic = 'e');"
+                                        "CREATE MATERIALIZED VIEW a AS SELECT k, sum(v) FROM e WHERE v > {} GROUP BY k;",
+                                        limit));
+      pipeline.finish_backfills();
+      pipeline.delete_records();
+    };
+    load(0);
+    for (int attempt = 1; attempt <= attempts; ++attempt) {
+      load(attempt);
+      load(0);
+    }
+    EXPECT_EQ(pipeline.missed_records(*pipeline.objects().entry("a")), 0);
+    load(1);
+    EXPECT_EQ(pipeline.missed_records(*pipeline.objects().entry("a")), attempts <= 3 ? 1 : 9);
+  }
+}
+
 }  // namespace
 }  // namespace weir::engine

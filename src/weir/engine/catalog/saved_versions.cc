@@ -110,7 +110,7 @@ std::set<const ObjectEntry*> retained_versions(const Objects& objects, int64_t n
   if (objects.file.saved.empty()) return {};
   struct Retained {
     std::vector<const ObjectEntry*> newest;
-    const ObjectEntry* reverted = nullptr;
+    std::vector<const ObjectEntry*> reverted;
     const ObjectEntry* oldest = nullptr;
     const ObjectEntry* before_loss = nullptr;
   };
@@ -119,19 +119,18 @@ std::set<const ObjectEntry*> retained_versions(const Objects& objects, int64_t n
     const Cause cause = saved.frozen->cause;
     if (cause == Cause::kInput || now_us - saved.frozen->since_us >= kSavedVersionUs) continue;
     Retained& view = views[saved.name];
-    if (cause == Cause::kReverted) {
-      view.reverted = &saved;
-      continue;
-    }
-    if (view.newest.size() == kNewestVersionsMax) view.newest.erase(view.newest.begin());
-    view.newest.push_back(&saved);
+    std::vector<const ObjectEntry*>& newest = cause == Cause::kReverted ? view.reverted : view.newest;
+    if (newest.size() == kNewestVersionsMax) newest.erase(newest.begin());
+    newest.push_back(&saved);
+    if (cause == Cause::kReverted) continue;
     if (view.oldest == nullptr) view.oldest = &saved;
     if (view.before_loss == nullptr && (cause == Cause::kRebuilt || cause == Cause::kDropped)) view.before_loss = &saved;
   }
   std::vector<const ObjectEntry*> readers = waiting_outputs(objects);
   for (const auto& [name, view] : views) {
     readers.insert(readers.end(), view.newest.begin(), view.newest.end());
-    readers.insert(readers.end(), {view.reverted, view.oldest, view.before_loss});
+    readers.insert(readers.end(), view.reverted.begin(), view.reverted.end());
+    readers.insert(readers.end(), {view.oldest, view.before_loss});
   }
   return needed_versions(objects, std::move(readers));
 }

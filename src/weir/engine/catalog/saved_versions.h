@@ -45,7 +45,7 @@ void discard_saved_versions(const Names& names, ObjectsFile& file);
 std::set<const ObjectEntry*> needed_versions(const Objects& objects, std::vector<const ObjectEntry*> readers);
 std::vector<const ObjectEntry*> waiting_outputs(const Objects& objects);
 // The saved versions that have not expired. Of each view, they are the kNewestVersionsMax newest, the oldest, the oldest before a
-// loss, and the last one that was reverted.
+// loss, and the kNewestVersionsMax newest that were reverted.
 std::set<const ObjectEntry*> retained_versions(const Objects& objects, int64_t now_us);
 void expire_saved_versions(Objects& objects, int64_t now_us);
 
