@@ -1,6 +1,9 @@
 # Registers tests with ctest, which schedules all of them. See docs/internals/testing.md.
 enable_testing()
-find_program(PYTHON3 python3 REQUIRED)
+
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/.python-version)
+file(STRINGS ${CMAKE_SOURCE_DIR}/.python-version python_version)
+find_program(PYTHON3 python${python_version} NO_CACHE REQUIRED)
 
 # The program under test.
 if(WEIR_TEST_PACKAGE)
@@ -64,7 +67,7 @@ function(weir_add_test name tier suite)
     ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tools/test/supervise.py ${CMAKE_BINARY_DIR} ${name} ${test_LIMIT} ${program} ${test_COMMAND})
   set(environment WEIR=${WEIR_PROGRAM} PYTHONPATH=${CMAKE_SOURCE_DIR}/tests PYTHONDONTWRITEBYTECODE=1 ${test_ENVIRONMENT})
   set_tests_properties(${name} PROPERTIES LABELS "${tier};${suite}" PROCESSORS ${slots} COST ${cost} ENVIRONMENT "${environment}"
-    SKIP_RETURN_CODE 77 ${test_PROPERTIES})
+    ENVIRONMENT_MODIFICATION PATH=path_list_prepend:${CMAKE_SOURCE_DIR}/tools/python SKIP_RETURN_CODE 77 ${test_PROPERTIES})
 endfunction()
 
 # weir_add_python_tests(<prefix> <tier> <suite> [FOLDER <folder>] [STARTING <start of the names>] [<option of weir_add_test>...]
