@@ -118,7 +118,7 @@ class Deployment(Cluster):
 
     def preload(self):
         library = self.work / "preload.so"
-        subprocess.run(["clang-19", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("preload.c")], check=True)
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("preload.c")], check=True)
         variables = {"LD_PRELOAD": str(library)}
         probe = subprocess.run([self[0].weir, "--version"], env=self[0].environment | variables, capture_output=True)
         if probe.returncode != UNCONFIGURED_STATUS:
