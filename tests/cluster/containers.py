@@ -15,6 +15,7 @@ import subprocess
 import threading
 
 from machines import NETWORK, MachinesCluster, ip
+from support.pins import require_pinned
 from support.server import weir_program
 from support.waiting import WAIT_SECONDS
 
@@ -37,9 +38,12 @@ exec "$@"
 
 
 def read_yaml(path):
-    """The documents of a file below packaging. PyYAML is installed for the system's Python only."""
-    program = "import json, sys, yaml; json.dump(list(yaml.safe_load_all(open(sys.argv[1]))), sys.stdout)"
-    return json.loads(subprocess.check_output(["/usr/bin/python3", "-c", program, os.path.join(PACKAGING, path)]))
+    """The documents of a file below packaging."""
+    require_pinned("pyyaml")
+    import yaml
+
+    with open(os.path.join(PACKAGING, path), encoding="utf-8") as file:
+        return list(yaml.safe_load_all(file))
 
 
 class Image:
