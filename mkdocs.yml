@@ -12,6 +12,9 @@ theme:
 extra_css: [manual.css]
 extra:
   generator: false
+validation:
+  nav:
+    omitted_files: ignore # tools/docs/hooks.py checks the navigation, and adds linked files as pages outside it
 plugins:
   - search:
       separator: '[\s\-,;:=/(){}\[\]"]+' # keeps the names of options and metrics whole

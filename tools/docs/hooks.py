@@ -3,7 +3,7 @@
 Pages are rendered as CommonMark with tables, because MkDocs' own dialect breaks their nested lists. A linked file outside docs/,
 or a linked folder without a README, becomes a page too.
 """
-# The libraries are Debian's, and are not in mypy's environment.
+# The libraries are in the environment of tools/docs/mkdocs, not in mypy's.
 # mypy: disable-error-code="import-not-found, import-untyped"
 
 import json
@@ -199,11 +199,12 @@ def on_page_content(_html: str, page: Page, **_: object) -> str:
 
 
 def on_post_build(config: MkDocsConfig) -> None:
-    """Labels the search results from folders, which are for developers. The longer title also ranks below the manual's."""
+    """Labels the search results from folders, which are for developers, and ranks them below the manual's."""
     path = Path(config.site_dir, "search/search_index.json")
     index = json.loads(path.read_text(encoding="utf-8"))
     for entry in index["docs"]:
         folder, slash, _ = entry["location"].partition("/")
         if slash and "CHANGELOG" not in entry["location"]:
             entry["title"] += f" (development: {folder})"
+            entry["boost"] = 0.1
     path.write_text(json.dumps(index), encoding="utf-8")

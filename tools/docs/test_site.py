@@ -18,7 +18,7 @@ class Site(unittest.TestCase):
         self.site = self.work / "site"
 
     def build(self, root: Path) -> subprocess.CompletedProcess[str]:
-        command = ["/usr/bin/mkdocs", "build", "--strict", "--site-dir", str(self.site)]
+        command = [str(ROOT / "tools/docs/mkdocs"), "build", "--strict", "--site-dir", str(self.site)]
         return subprocess.run(command, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
 
     def build_sample(self, files: dict[str, str]) -> subprocess.CompletedProcess[str]:
