@@ -30,7 +30,7 @@ def _check_build_packages() -> None:
         sys.exit("cannot build weir-server: it runs only on Linux; use the container image (docs/installation.md)")
     check = subprocess.run(["./dev", "missing"], stdin=subprocess.DEVNULL, capture_output=True, text=True)
     if check.returncode != 0:
-        sys.exit(f"{check.stderr}cannot build weir-server here; install a wheel that ./dev package has built on Debian 12")
+        sys.exit(f"{check.stderr}cannot build weir-server here; follow the message above, or install a wheel from ./dev package")
     if missing := check.stdout.split():
         sys.exit(
             "cannot build weir-server: build packages are missing. Install them and try again:\n\n"

@@ -29,7 +29,7 @@ License-File: NOTICE
 Classifier: Framework :: Pytest
 Classifier: Operating System :: POSIX :: Linux
 Classifier: Typing :: Typed
-Requires-Python: >=3.9
+Requires-Python: >=3.14
 Description-Content-Type: text/markdown
 
 Provides the command `weir`, the function `weir_server.start()`, and the pytest fixtures `weir` and `weir_session`.

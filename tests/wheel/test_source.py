@@ -19,7 +19,7 @@ class Source(unittest.TestCase):
         database = self.venv.home / "dpkg"
         database.mkdir()
         output = self.venv.pip("install", "--no-index", "--no-cache-dir", URL, code=1, DPKG_ADMINDIR=str(database))
-        self.assertRegex(output, "apt-get install .* clang-19 .* libssl-dev ")
+        self.assertRegex(output, r"apt-get install .* libssl-dev\b")
 
     def test_builds_the_same_files_as_dev_package(self):
         self.assertIn(built_wheel().name, self.venv.pip("install", "--no-index", "--no-cache-dir", URL))

@@ -1,7 +1,5 @@
 """Runs `weir serve --temporary`. Only this process holds the pipe on the node's standard input, so the node stops with it."""
 
-from __future__ import annotations
-
 import atexit
 import json
 import os
@@ -16,11 +14,11 @@ import time
 import warnings
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Literal, Union
+from typing import Literal
 
 from ._program import executable
 
-Options = Mapping[str, Union[str, int, float, bool, os.PathLike[str]]]  # noqa: UP007 (Python 3.9 evaluates this line)
+Options = Mapping[str, str | int | float | bool | os.PathLike[str]]
 
 _STOP_SECONDS = 30
 

@@ -1,7 +1,5 @@
 """The fixtures `weir`, `weir_session` and `weir_options`. pytest loads this module through an entry point."""
 
-from __future__ import annotations
-
 from collections.abc import Generator, Iterator
 from typing import TYPE_CHECKING
 
@@ -49,7 +47,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Result[pytest.TestReport], None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Result[pytest.TestReport]]:
     report = (yield).get_result()
     for fixture, server in _servers.items():
         if report.failed and (fixture == "weir" or fixture in getattr(item, "fixturenames", ())):
