@@ -30,7 +30,7 @@ SQL_TYPES = {
 class Field:
     number: int
     name: str
-    type: "str | Record"
+    type: str | Record
     shape: str  # one, optional, list or map
     default: object = None  # of an Avro field of the shape one
     aliases: tuple = ()

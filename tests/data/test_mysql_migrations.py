@@ -39,7 +39,7 @@ class Migrations(migration_support.MigrationTest):
             for table in tables:
                 kinds = [self.target_type(kind) for kind in table.captured().values()]
                 rows = session.rows(f"SELECT {', '.join(table.captured())} FROM {table.name}")
-                lines.update("|".join([table.name, *map(as_in_target, kinds, row)]) for row in rows)
+                lines.update("|".join([table.name, *map(as_in_target, kinds, row, strict=True)]) for row in rows)
         return lines
 
 

@@ -100,8 +100,9 @@ class PipelineTest(PostgresTest):
         for table, query in RESULTS.items():
             with self.subTest(table):
                 self.eventually(
-                    lambda table=table, query=query: sorted_rows(second, f"TABLE {table}")
-                    == sorted_rows(first, query.format("")),
+                    lambda table=table, query=query: (
+                        sorted_rows(second, f"TABLE {table}") == sorted_rows(first, query.format(""))
+                    ),
                     True,
                 )
 

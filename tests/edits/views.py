@@ -18,7 +18,7 @@ class Expression:
 
     text: str
     since: int = 0
-    before: "Expression | None" = None
+    before: Expression | None = None
 
     def over_history(self):
         if not self.since:

@@ -22,7 +22,7 @@ class SinkFailoverTest(ClusterTest):
             self.written += 1
             try:
                 node.sql(f"INSERT INTO numbers VALUES ({self.written})")
-            except (OSError, Failure):
+            except OSError, Failure:
                 continue
 
     def expect_copies(self):

@@ -41,7 +41,7 @@ class Function:
         self.result = any_sort(rng)
         self.parameters = [self.result, *(any_sort(rng) for _ in range(rng.randrange(3)))]
 
-    def definition(self, queries: Queries, callees: "list[Function]") -> Step:
+    def definition(self, queries: Queries, callees: list[Function]) -> Step:
         """Creates the function, or gives it another body."""
         rng = queries.rng
         scope = Scope({rng.choice([f"p{n}", f"${n}", f"{self.name}.p{n}"]): sort for n, sort in enumerate(self.parameters, 1)})

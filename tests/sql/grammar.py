@@ -58,7 +58,7 @@ class Node:
     """A part of a query: strings and child nodes. A node with `simplest` can be replaced by it, or by a child of its sort."""
 
     sort: str
-    parts: "list[str | Node]" = field(default_factory=list)
+    parts: list[str | Node] = field(default_factory=list)
     simplest: str | None = None
     postgres: str = ""  # an equivalent for PostgreSQL, if it lacks the syntax; {0}, {1} and so on are the child nodes
 
@@ -72,14 +72,14 @@ class Node:
             return self.postgres.format(*(part.postgres_text() for part in self.parts if isinstance(part, Node)))
         return "".join(part if isinstance(part, str) else part.postgres_text() for part in self.parts)
 
-    def nodes(self) -> "Iterator[Node]":
+    def nodes(self) -> Iterator[Node]:
         """This node and all its descendants."""
         yield self
         for part in self.parts:
             if isinstance(part, Node):
                 yield from part.nodes()
 
-    def smaller(self) -> "Iterator[Node]":
+    def smaller(self) -> Iterator[Node]:
         """Every tree that results from reducing one node."""
         if self.simplest is not None and self.parts != [self.simplest]:
             yield Node(self.sort, [self.simplest], self.simplest)
@@ -110,7 +110,7 @@ class Grammar:
         """True with that probability."""
         return self.random.random() < of
 
-    def filled(self, pattern: str, make: "Callable[[str], Node]", scope: Scope) -> list[str | Node]:
+    def filled(self, pattern: str, make: Callable[[str], Node], scope: Scope) -> list[str | Node]:
         """The pattern with a part for each {type}."""
         parts: list[str | Node] = []
         while "{" in pattern:
@@ -201,7 +201,7 @@ class Grammar:
             scope = both
         return source, scope
 
-    def items(self, sorts: list[str], make: "Callable[[str], Node]") -> list[str | Node]:
+    def items(self, sorts: list[str], make: Callable[[str], Node]) -> list[str | Node]:
         """The select list."""
         parts: list[str | Node] = []
         for number, sort in enumerate(sorts):

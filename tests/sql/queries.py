@@ -53,7 +53,7 @@ class Scope:
         """The columns of a type."""
         return [name for name, its in self.columns.items() if its == sort]
 
-    def __add__(self, other: "Scope") -> "Scope":
+    def __add__(self, other: Scope) -> Scope:
         """The scope of a join."""
         return Scope(self.columns | other.columns, self.key + other.key, self.rows * other.rows)
 

@@ -46,7 +46,7 @@ class Trial:
         self.counts: Counter[str] = Counter()
         self.at = 0
 
-    def __enter__(self) -> "Trial":
+    def __enter__(self) -> Trial:
         """Starts with both databases empty."""
         self.postgres.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
         with contextlib.ExitStack() as stack:

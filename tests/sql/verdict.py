@@ -25,7 +25,7 @@ def by_value(outcome: Outcome) -> list[Row]:
     def cell(value: str | None, oid: int) -> str | None:
         return NUMBER.sub(plain, value) if value is not None and oid in WITH_NUMBERS else value
 
-    return [tuple(map(cell, row, outcome.types)) for row in outcome.rows]
+    return [tuple(map(cell, row, outcome.types, strict=True)) for row in outcome.rows]
 
 
 def same_types(theirs: Outcome, ours: Outcome) -> bool:
@@ -97,9 +97,9 @@ DIFFERENCES = [
     Difference(
         "a malformed date or interval",
         r"date|interval",
-        lambda theirs, ours: theirs.state[:2] in ("", "22")
-        and ours.state == "22007"
-        and IRREGULAR_TIME.search(ours.message) is not None,
+        lambda theirs, ours: (
+            theirs.state[:2] in ("", "22") and ours.state == "22007" and IRREGULAR_TIME.search(ours.message) is not None
+        ),
     ),
     Difference("| `text` | `varchar`, `char` |", r"pg_typeof", lambda theirs, ours: theirs.rows == [("character varying",)]),
     Difference(

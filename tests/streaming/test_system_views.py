@@ -146,7 +146,7 @@ class SystemViewsTest(NodeTest):
         def read():
             try:
                 return runner.request("/views/names?topic=orders")
-            except (OSError, Failure):
+            except OSError, Failure:
                 return {}
 
         self.eventually(lambda: read().get("rows"), [{"topic": "orders", "is_stale": False}])

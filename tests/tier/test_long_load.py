@@ -129,8 +129,9 @@ class ThreeNodes(UnderLoad):
                 end = offset_at(successor, TOPIC, LATEST)
                 # The paused process can hold the manifest's file lock.
                 retry(
-                    lambda node=successor, end=end: offset_at(self.cluster, TOPIC, EARLIEST_PENDING) > end
-                    or metric(node, "weir_tier_failing_partitions")
+                    lambda node=successor, end=end: (
+                        offset_at(self.cluster, TOPIC, EARLIEST_PENDING) > end or metric(node, "weir_tier_failing_partitions")
+                    )
                 )
                 paused.resume()
                 wait_for_isr(self.cluster, self.cluster)

@@ -30,7 +30,7 @@ class Results:
     def read(self, name: str) -> Result:
         try:
             return Result(**json.loads((self.folder / f"{name}.json").read_text()))
-        except (FileNotFoundError, json.JSONDecodeError):
+        except FileNotFoundError, json.JSONDecodeError:
             return Result()
 
     def write(self, name: str, result: Result) -> None:
