@@ -24,6 +24,7 @@ export default defineConfig({
     cssTarget: ['chrome123', 'firefox121', 'safari17.5'],
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
+    rolldownOptions: { checks: { bundlerTimings: false } }, // a busy machine would cause a warning
   },
   server: { host: '127.0.0.1', port: 5173, proxy: { '^/(api|registry|sql|topics|views|rebalances)': node } },
   worker: { format: 'es' },

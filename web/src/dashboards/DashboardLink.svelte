@@ -45,7 +45,7 @@
 
 <span class="link">
   {#if target.value}
-    <a class:b={is_button} {href}>{is_button ? 'Open ' : ''}{target.value.options.title || name}</a>
+    <a class={{ b: is_button }} {href}>{is_button ? 'Open ' : ''}{target.value.options.title || name}</a>
     {#if unset.length}<span class="note warn">
         The link does not select this row's {unset.join(', ')}: a variable cannot select NULL.
       </span>{/if}

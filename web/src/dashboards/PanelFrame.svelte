@@ -63,7 +63,7 @@
 {#snippet unranged()}<span class="unranged note" title="The time range does not apply to this panel.">Ignores range</span
   >{/snippet}
 
-<section class="s panel" class:stale={live.epoch?.stopped} role="group" aria-labelledby={id} bind:this={element}>
+<section class={['s panel', { stale: live.epoch?.stopped }]} role="group" aria-labelledby={id} bind:this={element}>
   <header>
     <h2 {id} title={panel.title}>{panel.title}</h2>
     <WarningMark warnings={queried?.warning_objects} />
@@ -78,7 +78,7 @@
         {@render tools()}
       {:else}
         {#if panel.kind === 'firings'}<a class="note" href={href_of('alerts')} data-no-picture>All alerts</a>{/if}
-        {#if result?.updated}<span class="age note" class:bad={live.lost != null} data-no-picture>
+        {#if result?.updated}<span class={['age note', { bad: live.lost != null }]} data-no-picture>
             {seconds(now - result.updated)} old
           </span>{/if}
         <PanelMenu {panel} {result} {time_zone} {element} {create_alert} />

@@ -9,13 +9,12 @@
   const kSmall = 3; // columns
 </script>
 
-<div class="panels" use:styled={{ '--row-height': `${kRowHeight}px` }}>
+<div class="panels" {@attach styled({ '--row-height': `${kRowHeight}px` })}>
   {#each panels as panel, i (i)}
-    {@const { width, height } = size_of(panel)}
+    {const { width, height } = $derived(size_of(panel))}
     <div
-      class="cell"
-      class:small={width <= kSmall && panel.kind === 'number'}
-      use:styled={{ '--width': width, '--height': height }}>
+      class={['cell', { small: width <= kSmall && panel.kind === 'number' }]}
+      {@attach styled({ '--width': width, '--height': height })}>
       {@render cell(panel, i)}
     </div>
   {/each}

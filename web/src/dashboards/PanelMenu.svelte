@@ -73,7 +73,7 @@
 </details>
 
 {#if shown}
-  <dialog use:modal aria-label="{shown} of {panel.title}" use:on_close={() => (shown = null)}>
+  <dialog {@attach modal} aria-label="{shown} of {panel.title}" {@attach on_close(() => (shown = null))}>
     <form method="dialog" class="row">
       <h2>{panel.title}</h2>
       {#if shown === 'Rows'}

@@ -50,7 +50,7 @@
     <h2>Custom range</h2>
     <Field label="From"><input type="datetime-local" step="1" required bind:value={from} /></Field>
     <Field label="To"><input type="datetime-local" step="1" required bind:value={to} /></Field>
-    <p class="note" class:bad={entered.from >= entered.to}>
+    <p class={['note', { bad: entered.from >= entered.to }]}>
       The start must be before the end. Times are in the time zone {zone}.
     </p>
     <div class="row">

@@ -86,14 +86,14 @@
       : null;
 </script>
 
-<dialog bind:this={dialog} aria-labelledby={id} use:on_close={close}>
+<dialog bind:this={dialog} aria-labelledby={id} {@attach on_close(() => close())}>
   <form method="dialog" class="row">
     <h2 {id}>Source records of {selected.title}</h2>
     <button class="b push">Close</button>
   </form>
   <dl class="cells">
     {#each selected.columns as one, i (i)}
-      <div class:selected={i === column}><dt class="note">{one.name}</dt><dd title={cells[i]}>{cells[i] ?? 'null'}</dd></div>
+      <div class={{ selected: i === column }}><dt class="note">{one.name}</dt><dd title={cells[i]}>{cells[i] ?? 'null'}</dd></div>
     {/each}
   </dl>
   {@render children?.()}
@@ -107,7 +107,7 @@
       </p>
     {/if}
     {#if found}
-      {@const { rows: matches, is_equal, value } = found.recomputed}
+      {const { rows: matches, is_equal, value } = $derived(found.recomputed)}
       {#if matches > 1}<p class="warn">
           This row cannot be told apart from {plural(matches - 1, 'other')}. The records of all of them are listed.
         </p>{/if}
@@ -127,7 +127,7 @@
     {#if found.sources.length > 1}
       <div class="row" role="group" aria-label="Sources">
         {#each found.sources as { topic, total }, i (i)}
-          <button class="b" class:main={i === chosen} aria-pressed={i === chosen} onclick={() => (chosen = i)}>
+          <button class={['b', { main: i === chosen }]} aria-pressed={i === chosen} onclick={() => (chosen = i)}>
             {topic} ({count(total)})
           </button>
         {/each}

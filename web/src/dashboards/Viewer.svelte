@@ -99,10 +99,10 @@
 </script>
 
 {#snippet panel_link()}
-  {@const link = selected && panels[selected.panel]?.options.link}
+  {const link = $derived(selected && panels[selected.panel]?.options.link)}
   {#if selected && link}
-    {@const { columns, row } = selected}
-    {@const cells = columns.map((column, i) => [column.name, [row[i] ?? null]] as [string, Cell[]])}
+    {const { columns, row } = $derived(selected)}
+    {const cells = $derived(columns.map((column, i) => [column.name, [row[i] ?? null]] as [string, Cell[]]))}
     <DashboardLink name={link} {range} values={[...cells, ...values]} is_button />
   {/if}
 {/snippet}
@@ -112,7 +112,7 @@
   {#if dashboard}
     <div class="controls">
       {#each dashboard.variables as variable (variable.name)}
-        {@const Picker = has_several(variable) ? ListPicker : VariablePicker}
+        {const Picker = $derived(has_several(variable) ? ListPicker : VariablePicker)}
         <Picker
           {variable}
           value={route.query.get(kVariablePrefix + variable.name)}
@@ -168,8 +168,8 @@
     <div class="stop"><p role="alert">The time range in the URL is not valid. The dashboard's default range is shown.</p></div>
   {/if}
   {#each dashboard.variables as variable (variable.name)}
-    {@const choices = data.choices(variable.name)}
-    {@const problem = choices?.error?.split('\n')[0] ?? own_warnings(choices)}
+    {const choices = $derived(data.choices(variable.name))}
+    {const problem = $derived(choices?.error?.split('\n')[0] ?? own_warnings(choices))}
     {#if problem}<p class="note warn problem">Variable <code>{variable.name}</code>: {problem}</p>{/if}
   {/each}
   {#each repeated as variable (variable.name)}

@@ -1,8 +1,6 @@
-// A Svelte action that sets style properties. The content security policy blocks style attributes in markup, but not scripts.
+// An attachment that sets style properties. The content security policy blocks style attributes in markup, but not scripts.
 type Properties = Record<string, string | number>;
 
-export const styled = (node: HTMLElement | SVGElement, properties: Properties) => {
-  const update = (now: Properties) => Object.entries(now).forEach(([name, value]) => node.style.setProperty(name, String(value)));
-  update(properties);
-  return { update };
+export const styled = (properties: Properties) => (node: HTMLElement | SVGElement) => {
+  for (const [name, value] of Object.entries(properties)) node.style.setProperty(name, String(value));
 };

@@ -74,7 +74,7 @@
       <code>weir.smtp.from</code> to send them.
     </p>
   {/if}
-  <div class="duo list" class:opened={route.id}>
+  <div class={['duo list', { opened: route.id }]}>
     <section class="s" aria-labelledby="i1">
       <header>
         <h2 id="i1">Messages</h2>
@@ -87,7 +87,7 @@
           <thead><tr><th class="pad">Time</th><th>Recipient and subject</th></tr></thead>
           <tbody>
             {#each firings as firing (firing.id)}
-              <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
+              <tr class={['pick', { on: firing.id === selected }]} onclick={() => choose(firing.id)}>
                 <td class="pad">
                   <button
                     class="l"

@@ -75,7 +75,7 @@
     <label>
       Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required />
     </label>
-    <button class="b" class:main={!has_sign_on} disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
+    <button class={['b', { main: !has_sign_on }]} disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
   </form>
   <p class="note">
     Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code>

@@ -58,7 +58,7 @@
               <tr>
                 <td>Node {replica.id}</td>
                 <td>{!replica.voter ? 'observer' : replica.id === cluster.quorum.leader ? 'leader' : 'follower'}</td>
-                <td class:warn={!replica.caught_up}>{replica.caught_up ? 'caught up' : 'down or lagging'}</td>
+                <td class={{ warn: !replica.caught_up }}>{replica.caught_up ? 'caught up' : 'down or lagging'}</td>
                 <td class="n">{count(replica.lag)}</td>
               </tr>
             {/each}
@@ -86,7 +86,7 @@
           ]}>
           {#snippet cells(row)}
             <td class="m"><a href={href_of('topics', row.topic)}>{row.topic}</a></td><td class="n">{row.partition}</td>
-            <td class:bad={row.leader == null}>{row.leader ?? 'offline'}</td><td>{row.replicas.join(', ')}</td><td>
+            <td class={{ bad: row.leader == null }}>{row.leader ?? 'offline'}</td><td>{row.replicas.join(', ')}</td><td>
               {row.isr.join(', ')}
             </td>
           {/snippet}

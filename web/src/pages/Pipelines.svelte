@@ -86,7 +86,7 @@
   {:else}
     <h1><a href={href_of('pipelines')}>Pipelines</a> / {route.id}</h1>
     {#if selected?.object}
-      {@const { text, tone } = state_of(selected.object)}
+      {const { text, tone } = $derived(state_of(selected.object))}
       <p class="say">
         <code>{selected.name}</code>
         {#if resource.error}is in an unknown state.

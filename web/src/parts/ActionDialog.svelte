@@ -49,9 +49,9 @@
 
 <dialog
   bind:this={dialog}
-  class:wide
+  class={{ wide }}
   aria-labelledby="{id}-title"
-  use:on_close={close}
+  {@attach on_close(() => close())}
   oncancel={(event) => is_running && event.preventDefault()}>
   <form onsubmit={submit}>
     <h2 id="{id}-title">{title}</h2>
@@ -71,10 +71,10 @@
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <pre class="code command" tabindex="0" role="region" aria-label="Equivalent command">{command}</pre>
     </div>
-    {#if error != null}<div use:reveal><SqlError {error} /></div>{/if}
+    {#if error != null}<div {@attach reveal}><SqlError {error} /></div>{/if}
     <div class="row buttons">
       <button type="button" class="b push" disabled={is_running} onclick={() => dialog.close()}>Cancel</button>
-      <button type="submit" class="b" class:main={confirm == null} class:danger={confirm != null} disabled={is_blocked}>
+      <button type="submit" class={['b', { main: confirm == null, danger: confirm != null }]} disabled={is_blocked}>
         {verb}
       </button>
     </div>

@@ -45,7 +45,7 @@
   {/if}
   <div class="tools">
     {#if login.is_logged_in}
-      <p id="inflow" title="Incoming records on this node" class="opt" class:crowded={login.user}>{flows}</p>
+      <p id="inflow" title="Incoming records on this node" class={['opt', { crowded: login.user }]}>{flows}</p>
       <button class="b" onclick={search} aria-label="Search" aria-keyshortcuts="Control+K" title="Search (Ctrl K)">
         <Icon name="search" />
       </button>

@@ -31,14 +31,14 @@
 
 <VirtualTable label="Rows" {count} {widths} {chosen} choose={(index) => (chosen = index)}>
   {#snippet head()}
-    {#each columns as column, i (i)}<th class:n={is_number(column)} title="{column.name}: {column.type}" scope="col">
+    {#each columns as column, i (i)}<th class={{ n: is_number(column) }} title="{column.name}: {column.type}" scope="col">
         {column.name}
       </th>{/each}
   {/snippet}
   {#snippet row(index)}
     {#each rows[index]! as cell, i (i)}
-      {@const href = href_of?.(rows[index]!, i)}
-      <td class:n={is_number(columns[i]!)} class:muted={cell == null}>
+      {const href = $derived(href_of?.(rows[index]!, i))}
+      <td class={{ n: is_number(columns[i]!), muted: cell == null }}>
         {#if href}<a {href}>{cell}</a>{:else}{cell ?? 'null'}{/if}
       </td>
     {/each}
@@ -48,7 +48,7 @@
   <section class="s whole" aria-labelledby="row-title">
     <header><h2 id="row-title">Row {chosen! + 1}</h2><button class="b" onclick={() => (chosen = null)}>Close</button></header>
     <dl class="kv m">
-      {#each columns as { name }, i (i)}<dt>{name}</dt><dd class:muted={whole[i] == null}>{whole[i] ?? 'null'}</dd>{/each}
+      {#each columns as { name }, i (i)}<dt>{name}</dt><dd class={{ muted: whole[i] == null }}>{whole[i] ?? 'null'}</dd>{/each}
     </dl>
   </section>
 {/if}

@@ -19,6 +19,6 @@
   widths={columns.map(([, width]) => width)}
   {chosen}
   choose={(index) => (chosen = index)}>
-  {#snippet head()}{#each columns as [title, , is_numeric] (title)}<th class:n={is_numeric}>{title}</th>{/each}{/snippet}
+  {#snippet head()}{#each columns as [title, , is_numeric] (title)}<th class={{ n: is_numeric }}>{title}</th>{/each}{/snippet}
   {#snippet row(index)}{#if rows[index]}{@render cells(rows[index])}{/if}{/snippet}
 </VirtualTable>

@@ -11,12 +11,12 @@
 </script>
 
 {#if review.changes}
-  <dialog aria-labelledby="{id}-title" use:open use:on_close={() => review.decide('cancel')}>
+  <dialog aria-labelledby="{id}-title" {@attach open} {@attach on_close(() => review.decide('cancel'))}>
     <h2 id="{id}-title">Review the changes</h2>
     <ul>
       {#each review.changes as change (change)}
-        <li class:harmful={is_harmful(change)}>
-          {#each change.description as sentence, i (i)}<p class:muted={i > 0}>{sentence}</p>{/each}
+        <li class={{ harmful: is_harmful(change) }}>
+          {#each change.description as sentence, i (i)}<p class={{ muted: i > 0 }}>{sentence}</p>{/each}
         </li>
       {/each}
     </ul>

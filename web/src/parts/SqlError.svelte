@@ -18,6 +18,6 @@
   {#if lines.length > 1}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
     <pre class="code" tabindex="0" role="region" aria-label="Error position"
-      >{#each lines.slice(1) as { text, bad }, i (i)}<span class:bad>{text}</span>{/each}</pre>
+      >{#each lines.slice(1) as { text, bad }, i (i)}<span class={{ bad }}>{text}</span>{/each}</pre>
   {/if}
 </div>

@@ -34,10 +34,9 @@
 
   const width = $derived(widths.reduce<number>((sum, one) => sum + (one ?? 200), 0));
   // The content security policy blocks style attributes in markup, but allows styles set by scripts.
-  const sized = (node: HTMLElement, [side, px]: ['height' | 'width' | 'minWidth', number]) => {
-    const set = ([, now]: [string, number]) => (node.style[side] = `${now}px`);
-    set([side, px]);
-    return { update: set };
+  const sized = (side: 'height' | 'width' | 'minWidth', px: number) => (node: HTMLElement) => {
+    node.style[side] = `${px}px`;
+    return () => (node.style[side] = '');
   };
 
   export const reveal = (index: number) => {
@@ -67,17 +66,17 @@
   bind:clientHeight={height}
   onscroll={() => (top = sheet.scrollTop)}
   onkeydown={press}>
-  <table class="t" aria-rowcount={count + 1} use:sized={[widths.includes(null) ? 'minWidth' : 'width', width]}>
+  <table class="t" aria-rowcount={count + 1} {@attach sized(widths.includes(null) ? 'minWidth' : 'width', width)}>
     <colgroup>
       {#each widths as width, i (i)}<col width={width ?? undefined} />{/each}
     </colgroup>
     <thead><tr aria-rowindex="1">{@render head()}</tr></thead>
     <tbody>
-      {#if from}<tr aria-hidden="true"><td class="gap" colspan={widths.length} use:sized={['height', from * line]}></td></tr>{/if}
+      {#if from}<tr aria-hidden="true"><td class="gap" colspan={widths.length} {@attach sized('height', from * line)}></td></tr
+        >{/if}
       {#each seen as index (index)}
         <tr
-          class="pick"
-          class:on={index === chosen}
+          class={['pick', { on: index === chosen }]}
           aria-current={index === chosen || undefined}
           aria-rowindex={index + 2}
           onclick={() => choose(index)}>
@@ -85,7 +84,7 @@
         </tr>
       {/each}
       {#if to < count}<tr aria-hidden="true">
-          <td class="gap" colspan={widths.length} use:sized={['height', (count - to) * line]}></td>
+          <td class="gap" colspan={widths.length} {@attach sized('height', (count - to) * line)}></td>
         </tr>{/if}
     </tbody>
   </table>

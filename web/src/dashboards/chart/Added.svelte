@@ -16,7 +16,7 @@
   });
 </script>
 
-<dialog bind:this={dialog} aria-labelledby="added-title" use:on_close={close}>
+<dialog bind:this={dialog} aria-labelledby="added-title" {@attach on_close(() => close())}>
   <h2 id="added-title">The chart is on the dashboard {outcome.dashboard}</h2>
   <p>It updates as new records arrive.</p>
   <ul class="note">

@@ -32,7 +32,7 @@
 {:else if input && typeof input !== 'string' && !input.is_empty}
   <ChartDialog {input} {destination} added={(added) => (outcome = added)} close={() => outcome || close()} />
 {:else}
-  <dialog bind:this={dialog} aria-labelledby="chart-title" use:on_close={close}>
+  <dialog bind:this={dialog} aria-labelledby="chart-title" {@attach on_close(() => close())}>
     <h2 id="chart-title">Chart {topic}</h2>
     {#if typeof input === 'string'}<SqlError error={input} />
     {:else}<p role="status">

@@ -11,7 +11,7 @@
   $effect(() => dialog.showModal());
 </script>
 
-<dialog bind:this={dialog} aria-labelledby="export-title" use:on_close={close}>
+<dialog bind:this={dialog} aria-labelledby="export-title" {@attach on_close(() => close())}>
   <h2 id="export-title">Export</h2>
   <p class="note">Put this statement after its views in a file, and deploy the file with <code>weir sql load</code>.</p>
   <Code text={statement} label="Statement" />

@@ -36,7 +36,7 @@
   };
 </script>
 
-<dialog bind:this={dialog} aria-labelledby="{id}-title" use:on_close={close} oncancel={cancel}>
+<dialog bind:this={dialog} aria-labelledby="{id}-title" {@attach on_close(() => close())} oncancel={cancel}>
   <form bind:this={form} onsubmit={run} oninput={() => (error = null)}>
     <h2 id="{id}-title">{title}</h2>
     {@render children()}

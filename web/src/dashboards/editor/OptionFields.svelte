@@ -30,7 +30,7 @@
 
 <div class="options">
   {#each options_of(kind) as name (name)}
-    {@const { type, label, help, min, max } = kOptions[name] as OptionSpec}
+    {const { type, label, help, min, max } = $derived(kOptions[name] as OptionSpec)}
     {#if type === 'boolean'}
       <label class="flag">
         <input

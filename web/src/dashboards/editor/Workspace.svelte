@@ -98,7 +98,7 @@
 {/if}
 
 {#if typeof dialog === 'number'}
-  {@const index = dialog}
+  {const index = $derived(dialog)}
   <PanelDialog dashboard={draft.current} original={panels[index] ?? null} apply={(panel) => put_panel(index, panel)} {close} />
 {:else if dialog === 'settings'}
   <SettingsDialog dashboard={draft.current} apply={(settings) => draft.change(settings)} {close} />

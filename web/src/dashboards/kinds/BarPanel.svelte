@@ -72,17 +72,17 @@
                 <i
                   title={origin || bar.origin ? text : `${text}. ${kSumHint}`}
                   {...selectable(select, origin, origin === first)}
-                  use:styled={{
+                  {@attach styled({
                     left: `${share(from)}%`,
                     width: `calc(${share(to) - share(from)}% - 1px)`,
                     background: css_color(color),
-                  }}></i>
+                  })}></i>
               {/each}
               {#each thresholds as threshold, k (k)}<b
                   class={tone_of(threshold)}
-                  use:styled={{ left: `${share(threshold.value)}%` }}></b
+                  {@attach styled({ left: `${share(threshold.value)}%` })}></b
                 >{/each}
-              {#if scale.min < 0}<b class="muted" use:styled={{ left: `${share(0)}%` }}></b>{/if}
+              {#if scale.min < 0}<b class="muted" {@attach styled({ left: `${share(0)}%` })}></b>{/if}
             </span>
             <span class="value">
               {#if bar.segments.length > 1}<span class="sr">{bar.segments.map(({ text }) => text).join(', ')},</span>{/if}

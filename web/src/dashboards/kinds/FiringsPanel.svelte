@@ -33,9 +33,9 @@
   {#if firings?.length}
     <ol class="firings">
       {#each firings as firing (firing.id)}
-        {@const [heading, ...details] = lines_of(firing)}
-        {@const { icon, text, tone } = status_of(firing, has_mail_server())}
-        <li class:waits={firing.state === 'waiting'}>
+        {const [heading, ...details] = $derived(lines_of(firing))}
+        {const { icon, text, tone } = $derived(status_of(firing, has_mail_server()))}
+        <li class={{ waits: firing.state === 'waiting' }}>
           <p class="heading" title={heading}>{heading}</p>
           {#each details as line, i (i)}<p title={line}>{line}</p>{/each}
           <p class="out">

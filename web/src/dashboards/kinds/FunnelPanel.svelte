@@ -52,7 +52,7 @@
 </script>
 
 {#if steps.length}
-  <p class="conversion" class:inset={drawing.is_shallow}>
+  <p class={['conversion', { inset: drawing.is_shallow }]}>
     <span class="fig live">{format_share(steps.at(-1)!.value, steps[0]!.value)}</span> conversion
   </p>
   <div class="pools" bind:clientWidth={width} bind:clientHeight={height}>
@@ -62,7 +62,7 @@
       <path d={drawing.walls} fill="none" stroke="var(--plate)" stroke-width="2.5" />
       <path d="M0 {bed + 0.75}H{width}" stroke="var(--plate)" stroke-width="1.5" />
       {#each steps as { point }, i (i)}
-        {@const { onclick } = selectable(select, point?.origin, false)}
+        {const { onclick } = $derived(selectable(select, point?.origin, false))}
         {#if onclick}
           <rect
             x={(i * width) / steps.length}

@@ -9,9 +9,9 @@
 </script>
 
 {#if threshold}
-  {@const text = threshold_text(threshold, format)}
+  {const text = $derived(threshold_text(threshold, format))}
   <span class="level {tone_of(threshold)}" title={text}>
-    <Icon name={tone_of(threshold)} /><span class:sr={brief}>{text}</span>
+    <Icon name={tone_of(threshold)} /><span class={{ sr: brief }}>{text}</span>
   </span>
 {/if}
 

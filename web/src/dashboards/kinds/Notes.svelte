@@ -8,7 +8,7 @@
 </script>
 
 {#if data.outside}
-  {@const { from, to, is_later } = data.outside}
+  {const { from, to, is_later } = $derived(data.outside)}
   <p class="muted">
     No rows in this time range. {is_later ? 'The rows after it' : 'The rows'} are from {label_at(data, from)}{to > from
       ? ` to ${label_at(data, to)}`

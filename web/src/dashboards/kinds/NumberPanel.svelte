@@ -113,21 +113,21 @@
   {#snippet children(count)}
     <ul class="figures">
       {#each figures.slice(0, count) as { name, text, figure, origin, before, since, caveat, trend }, i (i)}
-        {@const threshold = exceeded(figure, thresholds)}
-        {@const change = change_of(figure, before)}
+        {const threshold = $derived(exceeded(figure, thresholds))}
+        {const change = $derived(change_of(figure, before))}
         <li>
           {#if name && (figures.length > 1 || !data)}<h3 title={name}>{name}</h3>{/if}
           <p class="figure">
             <span
               class="fig {threshold ? tone_of(threshold) : ''}"
-              use:styled={{ '--length': text.length || 1 }}
+              {@attach styled({ '--length': text.length || 1 })}
               title={origin?.row[origin.column!]}
               {...selectable(select, origin, !i)}>{text}</span>
             <Level {threshold} {format} />
           </p>
           {#if change}
-            {@const note = `${caveat}${change} ${since}`}
-            <p class="note" class:brief={trend} title={note}>{note}</p>
+            {const note = $derived(`${caveat}${change} ${since}`)}
+            <p class={['note', { brief: trend }]} title={note}>{note}</p>
           {/if}
           {#if trend}
             <div class="trend">

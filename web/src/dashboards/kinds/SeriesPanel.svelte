@@ -52,11 +52,11 @@
 {#if separate}
   <div class="lanes">
     {#each lanes as one, i (one.name)}
-      {@const values = known_values(read.series[i] ?? one)}
-      {@const latest = one.points.filter((point) => point?.figure != null).at(-1)?.figure}
-      {@const format = format_of(options, extent_of(values))}
-      {@const axis = i === lanes.length - 1}
-      <div class="lane" class:axis>
+      {const values = $derived(known_values(read.series[i] ?? one))}
+      {const latest = $derived(one.points.filter((point) => point?.figure != null).at(-1)?.figure)}
+      {const format = $derived(format_of(options, extent_of(values)))}
+      {const axis = $derived(i === lanes.length - 1)}
+      <div class={['lane', { axis }]}>
         <div class="summary">
           <h3 title={one.name}>{one.name}</h3>
           <p class="fig">{format_number(latest, format, true)}</p>

@@ -68,8 +68,11 @@
       <thead>
         <tr>
           {#each columns as { name }, i (i)}
-            {@const sign = sort?.column === i ? sort.sign : 0}
-            <th scope="col" class:n={styles[i]!.is_right} aria-sort={sign ? (sign > 0 ? 'ascending' : 'descending') : undefined}>
+            {const sign = $derived(sort?.column === i ? sort.sign : 0)}
+            <th
+              scope="col"
+              class={{ n: styles[i]!.is_right }}
+              aria-sort={sign ? (sign > 0 ? 'ascending' : 'descending') : undefined}>
               <button onclick={() => sort_by(i)}>{name}{sign ? (sign > 0 ? ' ↑' : ' ↓') : ''}</button>
             </th>
           {/each}
@@ -79,11 +82,9 @@
         {#each shown.slice(0, count) as row, r (r)}
           <tr>
             {#each styles as { format, is_right, bar_end, thresholds }, i (i)}
-              {@const threshold = exceeded(thresholds.length ? figure_in(row[i], columns[i]!) : null, thresholds)}
+              {const threshold = $derived(exceeded(thresholds.length ? figure_in(row[i], columns[i]!) : null, thresholds))}
               <td
-                class={threshold ? tone_of(threshold) : ''}
-                class:n={is_right}
-                class:muted={row[i] == null}
+                class={[threshold ? tone_of(threshold) : '', { n: is_right, muted: row[i] == null }]}
                 title={row[i]}
                 {...selectable(select, { row, column: i }, !r && !i)}
                 role={undefined}>

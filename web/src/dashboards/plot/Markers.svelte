@@ -38,10 +38,10 @@
 
 <div class="annotations" bind:this={element}>
   {#each markers as { left, members }, i (i)}
-    {@const last = members.at(-1)!}
-    {@const is_open = members.some(({ href }) => href === opened)}
+    {const last = $derived(members.at(-1)!)}
+    {const is_open = $derived(members.some(({ href }) => href === opened))}
     {#if members.length === 1}
-      <a class="marker" href={last.href} title={text_of(last)} aria-label={text_of(last)} use:styled={{ left: `${left}px` }}>
+      <a class="marker" href={last.href} title={text_of(last)} aria-label={text_of(last)} {@attach styled({ left: `${left}px` })}>
         <Icon name="bad" />
       </a>
     {:else}
@@ -50,11 +50,11 @@
         aria-label="{members.length} annotations"
         aria-expanded={is_open}
         onclick={() => (opened = is_open ? null : last.href)}
-        use:styled={{ left: `${left}px` }}>
+        {@attach styled({ left: `${left}px` })}>
         {members.length}
       </button>
       {#if is_open}
-        <ul class:flipped={left > width / 2}>
+        <ul class={{ flipped: left > width / 2 }}>
           {#each members as one, n (n)}<li><a href={one.href}>{text_of(one)}</a></li>{/each}
         </ul>
       {/if}

@@ -133,8 +133,7 @@
 <div class="frame">
   <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
   <div
-    class="chart"
-    class:selects={origin}
+    class={['chart', { selects: origin }]}
     role="img"
     aria-label="{label}. Use the arrow keys to read the values{select ? ', and Enter to open one' : ''}."
     tabindex="0"
@@ -151,23 +150,26 @@
     {#if drawing && anchor != null && cursor != null}
       <i
         class="selection"
-        use:styled={{
+        {@attach styled({
           left: `${Math.min(anchor, cursor)}px`,
           width: `${Math.abs(anchor - cursor)}px`,
           height: `${drawing.box.bottom}px`,
-        }}></i>
+        })}></i>
     {/if}
     {#if drawing && reading}
-      {@const flipped = reading.x > width / 2}
-      <i class="cursor" use:styled={{ left: `${Math.round(reading.x)}px`, height: `${drawing.box.bottom}px` }}></i>
-      {#if reading.y != null}<i class="dot" use:styled={{ left: `${reading.x}px`, top: `${reading.y}px` }}></i>{/if}
+      {const flipped = $derived(reading.x > width / 2)}
+      <i class="cursor" {@attach styled({ left: `${Math.round(reading.x)}px`, height: `${drawing.box.bottom}px` })}></i>
+      {#if reading.y != null}<i class="dot" {@attach styled({ left: `${reading.x}px`, top: `${reading.y}px` })}></i>{/if}
       <div
         class="reading"
         data-no-picture
-        use:styled={{ left: flipped ? 'auto' : `${reading.x + 8}px`, right: flipped ? `${width - reading.x + 8}px` : 'auto' }}>
+        {@attach styled({
+          left: flipped ? 'auto' : `${reading.x + 8}px`,
+          right: flipped ? `${width - reading.x + 8}px` : 'auto',
+        })}>
         <p>{reading.heading}</p>
         {#each reading.lines as { text, swatch }, i (i)}
-          <p class:current={i === reading.current}>
+          <p class={{ current: i === reading.current }}>
             {#if swatch}<Swatch {...swatch} />{/if}{text}
           </p>
         {/each}

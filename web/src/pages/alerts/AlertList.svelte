@@ -68,7 +68,7 @@
       <p class="say">{login.creates ? 'No alerts yet.' : 'You do not have access to any alerts.'}</p>
     {:else}
       <p class="say">
-        <span class:bad={active.firing.length}>{headline[0]}</span>
+        <span class={{ bad: active.firing.length }}>{headline[0]}</span>
         {headline.slice(1).join(' ')}
         {#if delivery_error}
           <span class="bad">{plural(Math.max(1, pending), 'notification is pending', 'notifications are pending')}.</span>
@@ -99,7 +99,7 @@
       <p>Pending notifications are stored, and are sent when the destination is available again.</p>
     </div>
   {/if}
-  <div class="al" class:stale={live.epoch?.stopped}>
+  <div class={['al', { stale: live.epoch?.stopped }]}>
     {#if lists_active}<FiringNow {active} {definition_of} />{:else}<p class="note">
         <a href={href_of('alerts')}>Show what is firing now</a>
       </p>{/if}
@@ -119,7 +119,7 @@
     {:else if rule != null}
       <p class="muted">The alert <code>{rule}</code> does not exist.</p>
     {/if}
-    <div class="duo list" class:opened={route.id}>
+    <div class={['duo list', { opened: route.id }]}>
       {#if rule != null && exists}<Firings
           {list}
           alert={rule}

@@ -124,7 +124,7 @@
   {#if result?.error}
     <SqlError error={result.error} />
   {:else if result && totals}
-    {@const [from, to] = [time_of(totals.since), time_of(totals.until)]}
+    {const [from, to] = $derived([time_of(totals.since), time_of(totals.until)])}
     <p class="because" role="status">
       <b>{sent?.join(' and ') || 'No messages'}</b> would have been sent between
       <time title={utc(from)}>{moment_in(from, zone, live.now)}</time> and
@@ -155,7 +155,7 @@
             <tr>
               <td title={utc(time)}>{moment_in(time, zone, live.now)}</td>
               <td class="w m" title={row}>{key ?? '-'}</td>
-              <td class="w" class:bad={outcome === 'failed'}>
+              <td class={['w', { bad: outcome === 'failed' }]}>
                 {#if recipient}<p>{subject ?? kind}</p>{/if}
                 <p class="note">{outcome === 'sent' ? 'to' : outcome} {recipient ?? ''}</p>
               </td>

@@ -31,7 +31,7 @@
   <svg viewBox="0 0 {kBars} {kHeight}" preserveAspectRatio="none" role="img" aria-label="Timeline: {description}">
     {#if is_truncated}<rect x={bar_of(times.at(-1)!)} width={kBars} height={kHeight} fill="var(--line)" />{/if}
     {#each bars as rows, i (i)}
-      {@const height = rows ? Math.max(2, (rows / peak) * kHeight) : 0}
+      {const height = $derived(rows ? Math.max(2, (rows / peak) * kHeight) : 0)}
       <rect x={i + 0.1} y={kHeight - height} width="0.8" {height} fill="var(--water)" />
     {/each}
   </svg>

@@ -37,7 +37,7 @@
   const when = $derived(alert.delay ? 'after the delay' : 'as soon as you save');
 </script>
 
-<p class="note" class:warn={matches !== 0} aria-live="polite">
+<p class={['note', { warn: matches !== 0 }]} aria-live="polite">
   {#if matches === 0}No row matches now.
   {:else}
     {#if matches != null}<b>{plural(matches, 'row matches', 'rows match')} now.</b>{/if}

@@ -56,7 +56,7 @@
 
 <section class="s why" aria-labelledby="a3">
   {#if shown}
-    {@const title = title_of(shown, definition?.key)}
+    {const title = $derived(title_of(shown, definition?.key))}
     <header>
       <h2 id="a3">{shown.kind === 'firing' ? `Why ${title}?` : title}</h2><span class="muted">
         {details_of(shown, definition?.key)}
@@ -64,7 +64,7 @@
     </header>
     {#if shown.kind === 'firing'}
       <p class="because"><b>{cause}{within}</b>{shown.records.length ? ` led to a row that${then}` : then}</p>
-      {@const reason = (now ?? shown).waiting_reason}
+      {const reason = $derived((now ?? shown).waiting_reason)}
       {#if reason}<p class="muted">{reason}.</p>{/if}
       <Timeline firing={shown} />
     {:else}

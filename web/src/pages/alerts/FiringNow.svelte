@@ -28,8 +28,8 @@
 </script>
 
 {#snippet row(alert: ActiveAlert, period: Period, status: 'firing' | 'in its delay' | 'in its cooldown' | 'fired')}
-  {@const shown = with_zone(period, zone_of(definition_of(alert.name)))}
-  {@const tone = status === 'firing' ? 'bad' : 'warn'}
+  {const shown = $derived(with_zone(period, zone_of(definition_of(alert.name))))}
+  {const tone = $derived(status === 'firing' ? 'bad' : 'warn')}
   <tr>
     <td>
       <span class="out {tone}"><Icon name={status === 'firing' || status === 'fired' ? tone : 'wait'} {tone} />{status}</span>

@@ -58,8 +58,8 @@
       <thead><tr><th class="pad">Time</th><th>Subject</th><th>Status</th></tr></thead>
       <tbody>
         {#each firings as firing (firing.id)}
-          {@const end = status_of(firing, has_mail_server())}
-          <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
+          {const end = $derived(status_of(firing, has_mail_server()))}
+          <tr class={['pick', { on: firing.id === selected }]} onclick={() => choose(firing.id)}>
             <td class="pad">
               <button
                 class="l"

@@ -48,7 +48,7 @@
 </script>
 
 {#snippet argument(name: string)}
-  {@const value = notification.arguments[name] ?? ''}
+  {const value = $derived(notification.arguments[name] ?? '')}
   <Field label={kLabels[name] ?? name.replace(/^header_/, 'Header ').replaceAll('_', '-')}>
     {#if /body|html/.test(name)}
       <textarea

@@ -38,8 +38,8 @@
     </thead>
     <tbody>
       {#each rules as rule (rule.name)}
-        {@const name = String(rule.name)}
-        <tr class="pick" class:on={name === selected} onclick={() => choose(name)}>
+        {const name = $derived(String(rule.name))}
+        <tr class={['pick', { on: name === selected }]} onclick={() => choose(name)}>
           <td class="pad"><button class="l m" aria-current={name === selected || undefined}>{name}</button></td>
           <td class="opt">{active.kind_of(name)}</td>
           <td class="opt w">{fires_when(String(rule.text ?? ''))}</td>

@@ -34,7 +34,7 @@
     {#if only_new}Nothing is sent for rows that exist already.
     {:else if statement != null && counted?.sql !== statement}Counting the messages that would go out at once…
     {:else if statement != null}
-      <span class:warn={counted?.change?.messages_at_once !== 0}
+      <span class={{ warn: counted?.change?.messages_at_once !== 0 }}
         >{counted?.change?.start ?? 'could not count the messages that would go out at once'}.</span>
     {/if}
   </p>

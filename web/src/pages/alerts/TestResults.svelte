@@ -9,7 +9,7 @@
 <div class="results" role="status">
   {#each results as { recipient, state, detail }, i (i)}
     <p>
-      <strong class:bad={state !== 'sent'}>Test message {state === 'sent' ? 'sent to' : 'failed for'} {recipient}.</strong>
+      <strong class={{ bad: state !== 'sent' }}>Test message {state === 'sent' ? 'sent to' : 'failed for'} {recipient}.</strong>
       {detail ?? ''}
     </p>
   {/each}

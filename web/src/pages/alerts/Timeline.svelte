@@ -36,7 +36,7 @@
 
 <div bind:clientWidth={width}>
   {#if width}
-    {@const [left, right] = [x(firing.triggered_at), x(end)]}
+    {const [left, right] = $derived([x(firing.triggered_at), x(end)])}
     <svg class="tl" {width} height="104" role="img" aria-label={description}>
       <rect x={x(first)} y="30" width={Math.max(0, left - x(first))} height={base - 30} fill="var(--water-2)" opacity=".5" />
       <path d="M{left} {base}V30H{right}V{base}" fill="none" stroke="var(--water)" stroke-dasharray="2 3" />

@@ -64,10 +64,10 @@
       {#snippet cells(group)}
         <td class="m"><a href={href_of('groups', group.name)}>{group.name || '""'}</a></td>
         <td class="n">{group_lag(group.lag, group.uncommitted_partitions)}</td>
-        <td class="n" class:warn={(group.lag_ms ?? 0) >= kLate}>
+        <td class={['n', { warn: (group.lag_ms ?? 0) >= kLate }]}>
           {group_lag(group.lag_ms, group.uncommitted_partitions, lag_time)}
         </td>
-        <td>{group.type}</td><td class:warn={group.error}>{group.error ?? group.state}</td>
+        <td>{group.type}</td><td class={{ warn: group.error }}>{group.error ?? group.state}</td>
         <td class="n">{count(group.member_count)}</td><td class="m">{group.topics.join(', ')}</td>
       {/snippet}
     </ListTable>

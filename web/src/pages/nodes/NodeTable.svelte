@@ -25,9 +25,9 @@
     </thead>
     <tbody>
       {#each nodes as node (node.id)}
-        <tr class:on={String(node.id) === chosen}>
+        <tr class={{ on: String(node.id) === chosen }}>
           <td><a href={href_of('nodes', node.id)}>Node {node.id}</a></td>
-          <td class:bad={node.state !== 'up'}>{node.state}</td>
+          <td class={{ bad: node.state !== 'up' }}>{node.state}</td>
           <td>{roles(node)}</td><td class="m">{node.address || '-'}</td><td>{node.rack || '-'}</td>
           <td class="n">{count(node.leaders)}</td><td class="n">{count(node.replicas)}</td>
           <td>

@@ -29,11 +29,11 @@
           <tr>
             <td class="m">{object.name}</td><td class="opt muted">{status.name} {object.kind}</td>
             <td class="n opt">{count(status.records)}</td><td class="n">{lag_text(status)}</td>
-            <td class="n" class:warn={object.dead_letters}>{count(object.dead_letters)}</td>
+            <td class={['n', { warn: object.dead_letters }]}>{count(object.dead_letters)}</td>
             <td class="w">
-              <span class:bad={status.state === 'failed'} class:warn={status.state === 'retrying'}>{status.state}</span>
+              <span class={{ bad: status.state === 'failed', warn: status.state === 'retrying' }}>{status.state}</span>
               {#if status.last_error}
-                <p class="note" class:warn={has_error(status)}>
+                <p class={['note', { warn: has_error(status) }]}>
                   Last error{status.last_error_ms ? ` (${moment(status.last_error_ms, Date.now())})` : ''}: {status.last_error}
                 </p>
               {/if}

@@ -23,11 +23,11 @@
     <thead><tr><th>Group</th><th class="n">Members</th><th class="n">Lag (records)</th><th class="n">Lag (time)</th></tr></thead>
     <tbody>
       {#each groups.slice(0, kShown) as group (group.name)}
-        {@const uncommitted = number_of(group.uncommitted_partitions)}
+        {const uncommitted = $derived(number_of(group.uncommitted_partitions))}
         <tr>
           <td class="m"><a href={href_of('groups', String(group.name))}>{group.name}</a></td>
           <td class="n">{count(group.members)}</td><td class="n">{group_lag(number_of(group.lag), uncommitted)}</td>
-          <td class="n" class:warn={late(group)}>{group_lag(number_of(group.lag_ms), uncommitted, lag_time)}</td>
+          <td class={['n', { warn: late(group) }]}>{group_lag(number_of(group.lag_ms), uncommitted, lag_time)}</td>
         </tr>
       {/each}
     </tbody>

@@ -18,8 +18,8 @@
 </script>
 
 {#snippet row({ is_unknown, tone, problem, remedy, link, finding }: Issue)}
-  {@const at = finding?.acknowledged_at}
-  {@const warnings = finding?.warnings ?? []}
+  {const at = $derived(finding?.acknowledged_at)}
+  {const warnings = $derived(finding?.warnings ?? [])}
   <div class="ask">
     {#if at != null}<Icon name="tick" />{:else if is_unknown}<Icon name="wait" />{:else}<Icon name={tone} {tone} />{/if}
     <div>

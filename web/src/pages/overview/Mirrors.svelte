@@ -16,7 +16,7 @@
     <div class="mirror">
       <p>
         <strong>{mirror.name}</strong> from <code>{mirror.source}</code>:
-        <span class:bad={mirror.error} class:warn={mirror.state === 'paused'}>{mirror.state}</span>{lag_suffix(mirror)}
+        <span class={{ bad: mirror.error, warn: mirror.state === 'paused' }}>{mirror.state}</span>{lag_suffix(mirror)}
       </p>
       {#if mirror.error}<p class="note bad">{mirror.error}</p>{/if}
       <details>
@@ -47,7 +47,7 @@
           <summary>Not copied ({count(mirror.skipped.length)})</summary>
           <ul>
             {#each mirror.skipped as { kind, name, reason, needs_attention }, i (i)}
-              <li class:warn={needs_attention}>{kind === 'other' ? '' : kind} {name}: {reason}</li>
+              <li class={{ warn: needs_attention }}>{kind === 'other' ? '' : kind} {name}: {reason}</li>
             {/each}
           </ul>
         </details>

@@ -33,7 +33,7 @@
               {#if object.kind === 'table'}<TableRows name={String(object.name)} records={records.get(object.topic) ?? null} />
               {:else}{object.kind === 'materialized view' ? count(object.rows) : '-'}{/if}
             </td>
-            <td class={tone(object)} class:w={object.warning || object.reason}>
+            <td class={[tone(object), { w: object.warning || object.reason }]}>
               {object.state}{object.reason && !object.warning ? `: ${String(object.reason)}` : ''}{object.warning ? ',' : ''}
               {#if object.warning}<a href={href_of('pipelines', String(object.name))} title={String(object.warning)}
                   >has warnings</a

@@ -51,20 +51,21 @@
   aria-label="Lineage graph; the table below has the same content">
   <svg {width} height={layout.height}>
     {#each edges as edge, i (i)}
-      <path d={path_of(edge)} stroke-width={stroke_of(edge)} class:on={is_on(edge)} class:back={edge.is_reversed} />
+      <path d={path_of(edge)} stroke-width={stroke_of(edge)} class={{ on: is_on(edge), back: edge.is_reversed }} />
     {/each}
     {#each layout.slots as { vertex: placed, layer, y, height } (placed?.id)}
-      {@const vertex = placed!}
-      {@const href = href_of_vertex(vertex)}
-      {@const state = vertex.object && state_of(vertex.object)}
-      {@const rate = rate_of(vertex)}
-      {@const column = columns[layer]!}
+      {const vertex = $derived(placed!)}
+      {const href = $derived(href_of_vertex(vertex))}
+      {const state = $derived(vertex.object && state_of(vertex.object))}
+      {const rate = $derived(rate_of(vertex))}
+      {const column = $derived(columns[layer]!)}
       <foreignObject x={column.left} y={y - height / 2} width={column.width} {height}>
         <div
-          class="vertex {state?.tone}"
-          class:outside={!vertex.object}
-          class:on={vertex === selected}
-          class:traced={traced?.some((side) => side.has(vertex))}
+          class={[
+            'vertex',
+            state?.tone,
+            { outside: !vertex.object, on: vertex === selected, traced: traced?.some((side) => side.has(vertex)) },
+          ]}
           title={vertex.name}
           role="presentation"
           onpointerenter={() => (pointed = vertex.id)}
@@ -72,7 +73,7 @@
           onfocusin={() => (pointed = vertex.id)}
           onfocusout={() => (pointed = null)}>
           {#snippet label()}
-            {@const kind = vertex.kind.replace('materialized', 'mat.')}
+            {const kind = $derived(vertex.kind.replace('materialized', 'mat.'))}
             <span class="name"
               >{#each name_lines(vertex) as line, i (i)}<span>{line}</span>{/each}</span>
             <span class="note">

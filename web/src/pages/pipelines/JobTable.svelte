@@ -42,7 +42,7 @@
         </td>
         <td class="figure {job_tone(job)}">{job.state}</td>
         <td class="figure">{job.owner == null ? '-' : member_title(job.owner)}</td>
-        <td class="figure opt" class:warn={job.wants_standby && !job.standbys.length}>
+        <td class={['figure opt', { warn: job.wants_standby && !job.standbys.length }]}>
           {job.standbys.map(member_title).join(', ') || 'none'}
         </td>
         <td class="n figure opt">{count(job.lag_records)}</td>

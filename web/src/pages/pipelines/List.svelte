@@ -18,9 +18,9 @@
       <th>Name</th><th>State</th><th class="n">Rate</th><th class="n opt">Lag</th><th class="n opt">Memory</th>
     {/snippet}
     {#snippet row(vertex)}
-      {@const href = href_of_vertex(vertex)}
-      {@const object = vertex.object}
-      {@const state = object && state_of(object)}
+      {const href = $derived(href_of_vertex(vertex))}
+      {const object = $derived(vertex.object)}
+      {const state = $derived(object && state_of(object))}
       <td class="w">
         <svelte:element this={href ? 'a' : 'span'} class="m name" {href}>{vertex.name}</svelte:element>
         <span class="note">

@@ -74,7 +74,7 @@
   <ResourceError resource={other} what="The compared version" />
 {/if}
 {#if list.value && shown.value}
-  {@const version = shown.value}
+  {const version = $derived(shown.value)}
   <p class="about">
     {kSchemaTypes[version.schemaType ?? 'AVRO']}, schema ID {version.id}.
     {#if lines}From version {compared} to version {number}: {plural(marked('+'), 'line')} added, {marked('-')} removed.{/if}
@@ -92,7 +92,7 @@
 {/if}
 
 {#snippet differences(all: NonNullable<typeof lines>)}
-  {#each all as { mark, text }, i (i)}<span class:added={mark === '+'} class:bad={mark === '-'}>{mark} {text + '\n'}</span>{/each}
+  {#each all as { mark, text }, i (i)}<span class={{ added: mark === '+', bad: mark === '-' }}>{mark} {text + '\n'}</span>{/each}
 {/snippet}
 
 {#if is_registering}<Register
@@ -100,7 +100,7 @@
     done={() => list.refresh()}
     close={() => (is_registering = false)} />{/if}
 {#if deleted}
-  {@const target = deleted.path}
+  {const target = $derived(deleted.path)}
   <ActionDialog
     title="Delete {deleted.what}"
     verb="Delete"

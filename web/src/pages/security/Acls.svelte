@@ -51,7 +51,7 @@
         <span class="m">{user_of(acl)}</span>
         {#if acl.host !== '*'}<span class="muted">from {acl.host}</span>{/if}
       </td>
-      <td><span class:bad={acl.permission === 'deny'}>{acl.permission}</span> {acl.operation}</td>
+      <td><span class={{ bad: acl.permission === 'deny' }}>{acl.permission}</span> {acl.operation}</td>
       <td>{acl.type} <span class="m">{pattern_of(acl)}</span></td>
       <td class="n"><button class="l" aria-label="Remove {text_of(acl)}" onclick={() => (removed = acl)}>Remove</button></td>
     {/snippet}
@@ -92,7 +92,7 @@
     <Field label="Host"><input type="text" placeholder="Any IP address" spellcheck="false" bind:value={form.host} /></Field>
   </ActionDialog>
 {:else if removed}
-  {@const acl = removed}
+  {const acl = $derived(removed)}
   <ActionDialog
     title="Remove ACL"
     verb="Remove"

@@ -86,7 +86,7 @@
     <button class="b main">Search</button>
   </form>
   {#if resource.value}
-    {@const { entries, before } = resource.value}
+    {const { entries, before } = $derived(resource.value)}
     {#if entries.length}
       <table class="t">
         <thead><tr><th>Time</th><th>User</th><th>Action</th><th>Outcome</th></tr></thead>
@@ -100,9 +100,10 @@
                 <span class="muted">{entry.details} {entry.count ? `${entry.count} times` : ''}</span>
               </td>
               <td
-                class="w"
-                class:what={(entry.outcome?.length ?? 0) > 12}
-                class:bad={entry.outcome !== 'done' && entry.outcome !== 'asked'}>
+                class={[
+                  'w',
+                  { what: (entry.outcome?.length ?? 0) > 12, bad: entry.outcome !== 'done' && entry.outcome !== 'asked' },
+                ]}>
                 {kOutcomes[entry.outcome ?? ''] ?? entry.outcome}
               </td>
             </tr>

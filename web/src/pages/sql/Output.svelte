@@ -136,7 +136,7 @@
   <div role="tabpanel" id="p-plan" aria-labelledby="t-plan" hidden={tab !== 'plan'}>
     {#if session.plan}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre class="code" class:bad={session.plan.error} tabindex="0" role="region" aria-label="Plan">{session.plan.text}</pre>
+      <pre class={['code', { bad: session.plan.error }]} tabindex="0" role="region" aria-label="Plan">{session.plan.text}</pre>
     {/if}
   </div>
 </section>

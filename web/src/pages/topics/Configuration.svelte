@@ -53,12 +53,12 @@
     <thead><tr><th>Option</th><th>Value</th><th class="opt">Source</th><th class="opt">Default</th></tr></thead>
     <tbody>
       {#each options as option (option.name)}
-        <tr class:own={is_set(option)}>
+        <tr class={{ own: is_set(option) }}>
           <td class="w"><button class="l m" onclick={() => edit(option)}>{option.name}</button></td>
           <td class="w">
             <span class="m">{option.value ?? '-'}</span> <span class="muted nb">{readable(option.name, option.value)}</span>
           </td>
-          <td class="opt" class:muted={!is_set(option)}>{option.source}</td>
+          <td class={['opt', { muted: !is_set(option) }]}>{option.source}</td>
           <td class="opt w m muted">{default_of(option)}</td>
         </tr>
       {/each}
@@ -67,7 +67,7 @@
 {/if}
 
 {#if edited}
-  {@const option = edited}
+  {const option = $derived(edited)}
   <ActionDialog
     title="Change {option.name}"
     verb="Apply"

@@ -17,7 +17,7 @@
 
 <ResourceError {resource} what="The groups" />
 {#if resource.value}
-  {@const { groups, warnings } = resource.value}
+  {const { groups, warnings } = $derived(resource.value)}
   {#if warnings.length}<Warning text={['This list may be incomplete:', ...warnings.slice(0, kWarningsMax)].join('\n')} />{/if}
   <FilteredTable
     label="groups"

@@ -47,7 +47,7 @@
             {#if one.is_unknown}<span class="warn">position unknown</span>{/if}
           </td>
           <td class="n">{bytes(one.held)}</td><td class="n">{one.remaining}</td>
-          <td class="n" class:bad={one.lost > 0}>{count(one.lost)}</td>
+          <td class={['n', { bad: one.lost > 0 }]}>{count(one.lost)}</td>
         </tr>
       {/each}
     </tbody>

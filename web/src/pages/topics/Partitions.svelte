@@ -70,14 +70,15 @@
       {#each ['Start offset', 'End offset', ...sizes] as title (title)}<th class="n" scope="col">{title}</th>{/each}
     {/snippet}
     {#snippet row(at)}
-      {@const one = shown[at]!}
-      <td>{one.partition}</td><td class:bad={one.leader == null}>{one.leader ?? 'offline'}</td><td>{one.replicas.join(', ')}</td>
+      {const one = $derived(shown[at]!)}
+      <td>{one.partition}</td><td class={{ bad: one.leader == null }}>{one.leader ?? 'offline'}</td><td
+        >{one.replicas.join(', ')}</td>
       <td>
         {one.isr.join(', ')}
         {#if one.isr.length < one.replicas.length}<span class="warn">under-replicated</span>{/if}
       </td>
       <td class="n">{offset_text(one.first)}</td><td class="n">{offset_text(one.next)}</td><td class="n">{bytes(one.bytes)}</td>
-      {#if is_tiered}<td class="n" class:bad={one.tier_error} title={one.tier_error}>{bytes(one.tiered_bytes)}</td>{/if}
+      {#if is_tiered}<td class={['n', { bad: one.tier_error }]} title={one.tier_error}>{bytes(one.tiered_bytes)}</td>{/if}
     {/snippet}
   </VirtualTable>
 {/if}

@@ -83,12 +83,12 @@
         The value is not JSON, and is shown as text.
       </p>{/if}
     {#if record.value_decode_error}<p class="note warn">The value is shown as stored: {record.value_decode_error}</p>{/if}
-    <h3>Key</h3><p class="m" class:muted={record.key == null}>{short(record.key, record.key_base64)}</p>
+    <h3>Key</h3><p class={['m', { muted: record.key == null }]}>{short(record.key, record.key_base64)}</p>
     {#if record.key_decode_error}<p class="note warn">The key is shown as stored: {record.key_decode_error}</p>{/if}
     <h3>Headers</h3>
     {#if record.headers.length}
       <dl class="kv m">
-        {#each record.headers as [name, text, base64], i (i)}<dt>{name}</dt><dd class:muted={text == null}>
+        {#each record.headers as [name, text, base64], i (i)}<dt>{name}</dt><dd class={{ muted: text == null }}>
             {short(text, base64)}
           </dd>{/each}
       </dl>

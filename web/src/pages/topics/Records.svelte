@@ -140,7 +140,7 @@
     {/if}
   </p>
   {#if search.first_skipped}
-    {@const first = search.first_skipped}
+    {const first = $derived(search.first_skipped)}
     <p class="skipped warn" role="status">
       {plural(search.skipped, 'record')} could not be checked. The first is
       <button class="l" onclick={() => route.go(url_of(name, search.params, place_of(first)), true)}>
@@ -154,7 +154,7 @@
   {/if}
   <RecordHistogram {search} choose={(at) => submit({ ...search.params, start: 'time', at: String(at) })} />
 
-  <div class="duo" class:opened={in_url}>
+  <div class={['duo', { opened: in_url }]}>
     <section aria-label="Records found">
       {#if search.following && search.waiting.length}
         <button class="b newer" onclick={() => search.show_waiting()}>
@@ -168,16 +168,16 @@
           <th scope="col">Key</th>{#each columns as column (column)}<th scope="col">{column}</th>{/each}<th scope="col">Value</th>
         {/snippet}
         {#snippet row(at)}
-          {@const message = search.found[at]!}
+          {const message = $derived(search.found[at]!)}
           <td class="pad m">{record_time(message.time, has_dates, has_dates ? 0 : 1)}</td>
           {#if !is_narrow}<td class="m muted">{message.partition} : {count(message.offset)}</td>{/if}
-          {#if has_marks}<td class:warn={message.transaction !== 'committed'}>{message.transaction}</td>{/if}
-          <td class="m" class:muted={message.key == null}>{message.key ?? 'null'}</td>
+          {#if has_marks}<td class={{ warn: message.transaction !== 'committed' }}>{message.transaction}</td>{/if}
+          <td class={['m', { muted: message.key == null }]}>{message.key ?? 'null'}</td>
           {#each columns as column, i (column)}
-            {@const field = message.fields?.[i]}
-            <td class="m" class:muted={field == null} title={field}>{field ?? 'null'}</td>
+            {const field = $derived(message.fields?.[i])}
+            <td class={['m', { muted: field == null }]} title={field}>{field ?? 'null'}</td>
           {/each}
-          <td class="m" class:muted={message.value == null}>
+          <td class={['m', { muted: message.value == null }]}>
             {message.value?.slice(0, 300) ?? message.error ?? 'null (a tombstone)'}
           </td>
         {/snippet}

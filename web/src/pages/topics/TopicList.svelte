@@ -54,13 +54,14 @@
     {/if}
   {/snippet}
   {#snippet row(at)}
-    {@const topic = shown[at]!}
+    {const topic = $derived(shown[at]!)}
     <td class="m"><a href={href_of('topics', String(topic.name))}>{topic.name}</a></td>
     {#if is_wide}<td class="n">{count(topic.partitions)}</td>{/if}
     <td class="n">{count(topic.records)}</td>
     {#if is_wide}
       <td class="n">{count(topic.rate)}</td><td class="n">{bytes(topic.bytes)}</td>
-      {#if has_tiered}<td class="n" class:bad={topic.tier_error}>{topic.storage === 'tiered' ? bytes(topic.tiered_bytes) : ''}</td
+      {#if has_tiered}<td class={['n', { bad: topic.tier_error }]}
+          >{topic.storage === 'tiered' ? bytes(topic.tiered_bytes) : ''}</td
         >{/if}
       <td class="muted">{retention(topic)}</td>
     {/if}

@@ -10,7 +10,7 @@
   const href = $derived(href_of('topics', uploaded.topic));
 </script>
 
-<section class="uploaded" class:failed={uploaded.error} aria-label="Result of the upload">
+<section class={['uploaded', { failed: uploaded.error }]} aria-label="Result of the upload">
   {#if uploaded.error}<p role="alert"><strong class="bad">The upload is incomplete.</strong> {uploaded.error}</p>{/if}
   {#if uploaded.stored != null}<p role="status" class="fig">
       Stored {plural(uploaded.stored, 'record')} in <code>{uploaded.topic}</code>.

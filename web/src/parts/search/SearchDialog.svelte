@@ -93,7 +93,7 @@
   bind:this={dialog}
   class="search"
   aria-label="Search"
-  use:on_close={close}
+  {@attach on_close(() => close())}
   onclick={({ target }) => target === dialog && dialog.close()}>
   <input
     type="text"
