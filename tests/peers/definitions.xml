@@ -2,16 +2,19 @@
 <!-- The jars that contain Apache Kafka's message definitions, without their dependencies. For `tests/peers/kafka definitions`. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>weir.tests</groupId>
+  <parent>
+    <groupId>weir.tests</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>parent.xml</relativePath>
+  </parent>
   <artifactId>kafka-definitions</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
 
   <build>
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
         <configuration>
           <outputDirectory>${libs}</outputDirectory>
           <artifactItems>

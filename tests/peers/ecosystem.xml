@@ -9,15 +9,19 @@
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>weir.tests</groupId>
+  <parent>
+    <groupId>weir.tests</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>parent.xml</relativePath>
+  </parent>
   <artifactId>kafka-ecosystem</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <kafka.version>4.3.1</kafka.version>
-    <log4j.version>2.25.1</log4j.version>
+    <kafka.version>4.3.1</kafka.version> <!-- the default of tests/peers/kafka -->
+    <log4j.version>2.26.1</log4j.version>
     <libs>${project.basedir}/libs</libs>
   </properties>
 
@@ -66,7 +70,7 @@
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-streams-examples</artifactId>
-          <version>4.3.1</version> <!-- not available for 4.4.0 -->
+          <version>${kafka.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -93,12 +97,12 @@
         <dependency>
           <groupId>org.junit.jupiter</groupId>
           <artifactId>junit-jupiter-api</artifactId>
-          <version>5.12.2</version>
+          <version>6.1.3</version>
         </dependency>
         <dependency>
           <groupId>org.hamcrest</groupId>
           <artifactId>hamcrest</artifactId>
-          <version>2.2</version>
+          <version>3.0</version>
         </dependency>
       </dependencies>
     </profile>
@@ -128,7 +132,7 @@
         <dependency>
           <groupId>org.junit.jupiter</groupId>
           <artifactId>junit-jupiter-api</artifactId>
-          <version>5.12.2</version>
+          <version>6.1.3</version>
         </dependency>
       </dependencies>
     </profile>
@@ -156,7 +160,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
         <executions>
           <execution>
             <phase>package</phase>

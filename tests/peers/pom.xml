@@ -5,15 +5,19 @@
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>weir.tests</groupId>
+  <parent>
+    <groupId>weir.tests</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>parent.xml</relativePath>
+  </parent>
   <artifactId>kafka-peer</artifactId>
-  <version>1</version>
   <packaging>pom</packaging>
 
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <kafka.version>4.3.1</kafka.version>
-    <log4j.version>2.25.1</log4j.version>
+    <kafka.version>4.3.1</kafka.version> <!-- the default of tests/peers/kafka -->
+    <log4j.version>2.26.1</log4j.version>
     <libs>${project.basedir}/libs</libs>
   </properties>
 
@@ -45,7 +49,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
         <executions>
           <execution>
             <phase>package</phase>

@@ -22,8 +22,8 @@ def installed():
     digest = hashlib.sha256((HERE / "pom.xml").read_bytes() + (HERE / "SqlScripts.java").read_bytes()).hexdigest()[:12]
 
     def install(home):
-        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
-        subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", goal, f"-DoutputDirectory={home}"], check=True)
+        goals = ["validate", "dependency:copy-dependencies"]
+        subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", *goals, f"-DoutputDirectory={home}"], check=True)
         subprocess.run(["javac", "-cp", f"{home}/*", "-d", home, HERE / "SqlScripts.java"], check=True)
 
     home = install_once(f"flink-{digest}", install)

@@ -2,11 +2,15 @@
 <!-- The libraries of an embedded Apache Flink with SQL and the Kafka connector. flink.py downloads them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>weir.tests</groupId>
+  <parent>
+    <groupId>weir.tests</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>../parent.xml</relativePath>
+  </parent>
   <artifactId>flink</artifactId>
-  <version>0</version>
   <properties>
-    <flink.version>2.3.0</flink.version>
+    <flink.version>2.3.0</flink.version> <!-- the latest release that the Kafka connector supports -->
   </properties>
   <dependencies>
     <dependency>
@@ -47,7 +51,7 @@
     <dependency>
       <groupId>org.apache.flink</groupId>
       <artifactId>flink-sql-connector-kafka</artifactId>
-      <version>5.0.0-2.2</version>
+      <version>5.1.0-2.3</version>
     </dependency>
   </dependencies>
 </project>

@@ -9,7 +9,7 @@ import org.apache.iceberg.MetadataColumns;
 import org.apache.iceberg.Schema;
 import org.apache.iceberg.Table;
 import org.apache.iceberg.catalog.TableIdentifier;
-import org.apache.iceberg.data.GenericAppenderFactory;
+import org.apache.iceberg.data.GenericFileWriterFactory;
 import org.apache.iceberg.data.GenericRecord;
 import org.apache.iceberg.data.IcebergGenerics;
 import org.apache.iceberg.data.Record;
@@ -38,9 +38,13 @@ public class IcebergPeer {
     return table.encryption().encrypt(table.io().newOutputFile(path));
   }
 
+  static GenericFileWriterFactory.Builder writers(Table table) {
+    return new GenericFileWriterFactory.Builder(table).dataFileFormat(FileFormat.PARQUET).deleteFileFormat(FileFormat.PARQUET);
+  }
+
   // As in Spark's rewrite_data_files, the new file has the sequence number of the snapshot that was read.
   static void rewrite(Table table) throws Exception {
-    var writer = new GenericAppenderFactory(table.schema()).newDataWriter(newFile(table), FileFormat.PARQUET, null);
+    var writer = writers(table).build().newDataWriter(newFile(table), table.spec(), null);
     try (writer) {
       writer.write(IcebergGenerics.read(table).build());
     }
@@ -52,7 +56,7 @@ public class IcebergPeer {
 
   static void deletePosition(Table table, Long id) throws Exception {
     var columns = new Schema(table.schema().findField("id"), MetadataColumns.FILE_PATH, MetadataColumns.ROW_POSITION);
-    var writer = new GenericAppenderFactory(table.schema()).newPosDeleteWriter(newFile(table), FileFormat.PARQUET, null);
+    var writer = writers(table).build().newPositionDeleteWriter(newFile(table), table.spec(), null);
     try (writer) {
       for (Record row : IcebergGenerics.read(table).project(columns).build()) {
         if (id.equals(row.get(0))) writer.write(PositionDelete.<Record>create().set((String) row.get(1), (Long) row.get(2)));
@@ -63,8 +67,8 @@ public class IcebergPeer {
 
   static void deleteEqual(Table table, Long id) throws Exception {
     Schema key = table.schema().select("id");
-    var factory = new GenericAppenderFactory(table.schema(), table.spec(), new int[] {key.findField("id").fieldId()}, key, null);
-    var writer = factory.newEqDeleteWriter(newFile(table), FileFormat.PARQUET, null);
+    var factory = writers(table).equalityFieldIds(new int[] {key.findField("id").fieldId()}).equalityDeleteRowSchema(key).build();
+    var writer = factory.newEqualityDeleteWriter(newFile(table), table.spec(), null);
     try (writer) {
       writer.write(GenericRecord.create(key).copy("id", id));
     }

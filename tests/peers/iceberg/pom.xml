@@ -1,57 +1,75 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Iceberg's REST catalog server, and its Java reader and writer. tests/support/pins.py has iceberg.version. -->
+<!-- Apache Iceberg's REST catalog server, and its Java reader and writer. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <groupId>weir</groupId>
+  <parent>
+    <groupId>weir.tests</groupId>
+    <artifactId>parent</artifactId>
+    <version>1</version>
+    <relativePath>../parent.xml</relativePath>
+  </parent>
   <artifactId>iceberg-peer</artifactId>
-  <version>1</version>
+  <properties>
+    <iceberg.release>1.12.0</iceberg.release>
+    <jetty.version>12.1.16</jetty.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
       <artifactId>iceberg-open-api</artifactId>
-      <version>${iceberg.version}</version>
+      <version>1.11.0</version> <!-- its latest release -->
       <classifier>test-fixtures</classifier>
     </dependency>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
       <artifactId>iceberg-core</artifactId>
-      <version>${iceberg.version}</version>
+      <version>${iceberg.release}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
       <artifactId>iceberg-core</artifactId>
-      <version>${iceberg.version}</version>
+      <version>${iceberg.release}</version>
       <classifier>tests</classifier>
     </dependency>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
       <artifactId>iceberg-data</artifactId>
-      <version>${iceberg.version}</version>
+      <version>${iceberg.release}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.iceberg</groupId>
       <artifactId>iceberg-parquet</artifactId>
-      <version>${iceberg.version}</version>
+      <version>${iceberg.release}</version>
     </dependency>
     <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-servlet</artifactId>
-      <version>11.0.26</version>
+      <groupId>org.eclipse.jetty.ee10</groupId>
+      <artifactId>jetty-ee10-servlet</artifactId>
+      <version>${jetty.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.jetty.compression</groupId>
+      <artifactId>jetty-compression-server</artifactId>
+      <version>${jetty.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.jetty.compression</groupId>
+      <artifactId>jetty-compression-gzip</artifactId>
+      <version>${jetty.version}</version>
     </dependency>
     <dependency>
       <groupId>org.xerial</groupId>
       <artifactId>sqlite-jdbc</artifactId>
-      <version>3.50.3.0</version>
+      <version>3.55.0.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-client-api</artifactId>
-      <version>3.4.1</version>
+      <version>3.5.0</version>
     </dependency>
     <dependency>
       <groupId>org.apache.hadoop</groupId>
       <artifactId>hadoop-client-runtime</artifactId>
-      <version>3.4.1</version>
+      <version>3.5.0</version>
     </dependency>
   </dependencies>
 </project>
