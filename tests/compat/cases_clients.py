@@ -11,7 +11,7 @@ import wire
 from harness import HERE, case
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
-JAVA_VERSIONS = ("2.1.1", "2.8.2", "3.9.1", "4.3.1")
+JAVA_VERSIONS = ("2.1.1", "2.8.2", "3.9.1", "4.4.0")     # old clients that are still in use, and the latest
 
 # name in cases -> what it is, the program it needs, its script
 CLIENTS = {

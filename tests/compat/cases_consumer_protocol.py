@@ -242,16 +242,16 @@ def make(client):
     case(smoke=False, needs=needs)(rolled)
 
 
-for _client in ("librdkafka", "java431"):
+for _client in ("librdkafka", "java440"):
     make(_client)
 
 
-@case(smoke=False, needs="java-4.3.1")
+@case(smoke=False, needs="java-4.4.0")
 def consumer_protocol_tools(t):
     """kafka-consumer-groups.sh and kafka-configs.sh on a group of the new protocol."""
     with Group(t, 2) as group:
         group.produce(2)
-        member = group.add("java431", protocol="consumer")
+        member = group.add("java440", protocol="consumer")
         group.await_shared(member)
         group.await_read()
         tool = ("ConsumerGroupCommand", "--describe", "--group", group.name)

@@ -38,20 +38,19 @@ def librdkafka_as_documented(t):
     run_documented(t, "python", "orders.py", lambda _: [t.clients.get("python"), "orders.py"])
 
 
-@case(needs="java-4.3.1")
-def java431_as_documented(t):
+@case(needs="java-4.4.0")
+def java440_as_documented(t):
     """The Java program of docs/clients.md."""
-    run_documented(t, "java", "Orders.java", lambda _: [*t.clients.get("java-4.3.1")[:-1], "Orders.java"])
+    run_documented(t, "java", "Orders.java", lambda _: [*t.clients.get("java-4.4.0")[:-1], "Orders.java"])
 
 
 @case(needs="go")
 def go_as_documented(t):
     """The Go program of docs/clients.md, with the versions of the other Go cases."""
-    module = "go119" if t.clients.get("go").endswith("-go119") else "go"
 
     def command(folder):
-        for end in ("mod", "sum"):
-            shutil.copy(Path(HERE) / "clients" / "go" / f"{module}.{end}", folder / f"go.{end}")
+        for name in ("go.mod", "go.sum"):
+            shutil.copy(Path(HERE) / "clients" / "go" / name, folder / name)
         return ["go", "run", "."]
 
     run_documented(

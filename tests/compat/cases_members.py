@@ -204,12 +204,12 @@ def groups_mixed_clients(t):
         group.await_read()
 
 
-@case(smoke=False, needs="java-2.1.1 java-4.3.1 python sarama rust")
+@case(smoke=False, needs="java-2.1.1 java-4.4.0 python sarama rust")
 def groups_java_beside_others(t):
     """Kafka's oldest and newest Java client, confluent-kafka, sarama and rust-rdkafka in one group: whoever leads, all understand."""
     with Group(t, 10) as group:
         group.produce(3)
-        members = [group.add(client) for client in ("java431", "librdkafka", "sarama", "java211", "rust")]
+        members = [group.add(client) for client in ("java440", "librdkafka", "sarama", "java211", "rust")]
         t.note("shared", group.await_shared(*members))
         group.await_read()
         t.note("described", group.described())
@@ -252,7 +252,7 @@ def make_cooperative(client, smoke):
 
 
 # 2.1.1 is older than cooperative rebalancing; sarama, aiokafka, kafka-python and kafkajs do not have it
-for _client in ("go", "librdkafka", "rust", "java282", "java391", "java431"):
+for _client in ("go", "librdkafka", "rust", "java282", "java391", "java440"):
     make_cooperative(_client, smoke=_client == "librdkafka")
 
 
@@ -285,7 +285,7 @@ def make_static(client):
 
 
 # 2.1.1 is older than static members
-for _client in ("go", "sarama", "rust", "aiokafka", "java282", "java391", "java431"):
+for _client in ("go", "sarama", "rust", "aiokafka", "java282", "java391", "java440"):
     make_static(_client)
 
 

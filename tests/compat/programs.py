@@ -2,9 +2,9 @@
 
 import hashlib
 import os
-import re
 import shutil
 import subprocess
+import sys
 import tarfile
 import threading
 from pathlib import Path
@@ -13,9 +13,15 @@ from harness import CACHE, HERE, PEER, Skip
 from support.downloads import install_once
 
 LIBRDKAFKA_PACKAGE = "@confluentinc/kafka-javascript"     # carries the whole source of librdkafka, its tests too
-LIBRDKAFKA_VERSION = "1.10.1"
+LIBRDKAFKA_VERSION = "1.11.1"
 LIBRDKAFKA_TESTS = "package/deps/librdkafka/tests"
 PGJDBC_VERSION = "42.7.15"
+
+
+def require_tools(product, *commands):
+    for command in commands:
+        if not shutil.which(command):
+            raise Skip(f"{command} is not installed; install {product} or newer")
 
 
 def needed_by(cases):
@@ -63,14 +69,13 @@ class Clients:
         requirements = os.path.join(HERE, "clients", "python", "requirements.txt")
 
         def build(home):
-            self.shell(["python3", "-m", "venv", home])
+            self.shell([sys.executable, "-m", "venv", home])
             self.shell([f"{home}/bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", "-r", requirements])
 
-        return os.path.join(cached("python", [requirements], build), "bin", "python")
+        return os.path.join(cached("python-" + sys.implementation.cache_tag, [requirements], build), "bin", "python")
 
     def make_node(self):
-        if not shutil.which("npm") or not shutil.which("node"):
-            raise Skip("node and npm are not installed (apt-get install nodejs npm)")
+        require_tools("Node.js 26", "node", "npm")
         package = os.path.join(HERE, "clients", "node", "package.json")
 
         def build(home):
@@ -80,18 +85,14 @@ class Clients:
         return os.path.join(cached("node", [package], build), "node_modules")
 
     def make_go(self, folder="go"):
-        if not shutil.which("go"):
-            raise Skip("go is not installed (apt-get install golang-go)")
+        require_tools("Go 1.27", "go")
         source = os.path.join(HERE, "clients", folder)
-        major, minor = map(int, re.search(r"go(\d+)\.(\d+)", self.shell(["go", "version"])).groups())
-        # the newest client for a newer Go; the last one that Debian 12's Go 1.19 compiles otherwise
-        module = "go.mod" if (major, minor) >= (1, 26) else "go119.mod"
-        program = f"{folder}-client-" + module.removesuffix(".mod")
+        program = f"{folder}-client"
         environment = dict(os.environ, GOFLAGS="-mod=readonly -buildvcs=false", GOTOOLCHAIN="local", CGO_ENABLED="0")
 
         def build(home):
             shutil.copytree(source, home, dirs_exist_ok=True)
-            self.shell(["go", "build", "-modfile", module, "-o", program, "."], cwd=home, env=environment)
+            self.shell(["go", "build", "-o", program, "."], cwd=home, env=environment)
 
         return os.path.join(cached(program, sorted(Path(source).iterdir()), build), program)
 
@@ -103,8 +104,7 @@ class Clients:
 
     def make_rust(self, folder="rust"):
         """rust-rdkafka, with the librdkafka that it brings along; or the program in another folder."""
-        if not shutil.which("cargo"):
-            raise Skip("cargo is not installed; Debian 12's Rust 1.63 is too old for this client")
+        require_tools("Rust 1.100", "cargo")
         source = os.path.join(HERE, "clients", folder)
         target = os.path.join(CACHE, "compat-" + folder)
         os.makedirs(target, exist_ok=True)
@@ -114,9 +114,8 @@ class Clients:
 
     def java_libraries(self, version):
         """The folder with this version of kafka-clients and what it needs."""
-        for tool, package in (("mvn", "maven"), ("javac", "openjdk-17-jdk-headless")):
-            if not shutil.which(tool):
-                raise Skip(f"{tool} is not installed (apt-get install {package})")
+        require_tools("JDK 25", "javac")
+        require_tools("Maven 3.10", "mvn")
         pom = os.path.join(HERE, "clients", "java", "pom.xml")
         return cached("java-" + version, [pom], lambda home: self.shell(
             ["mvn", "--batch-mode", "--quiet", "-f", pom, f"-Dkafka.version={version}", f"-Dlibs={home}", "package"]))
@@ -138,20 +137,16 @@ class Clients:
 
     def make_shares(self):
         """(classes, libraries) of our program over Kafka's share consumer."""
-        libs = self.java_libraries("4.3.1")
+        libs = self.java_libraries("4.4.0")
         return self.java_classes("shares", f"{libs}/*", "java/Shares.java"), libs
 
     def make_goshares(self):
-        program = self.make_go("goshares")
-        if program.endswith("go119"):
-            raise Skip("the newest franz-go that Go 1.19 compiles has no share consumer")
-        return program
+        return self.make_go("goshares")
 
     def make_jdbc(self):
         """The command of our program over PostgreSQL's driver for Java."""
-        for tool, package in (("mvn", "maven"), ("javac", "openjdk-17-jdk-headless")):
-            if not shutil.which(tool):
-                raise Skip(f"{tool} is not installed (apt-get install {package})")
+        require_tools("JDK 25", "javac")
+        require_tools("Maven 3.10", "mvn")
         home = cached("jdbc-" + PGJDBC_VERSION, [], lambda home: self.shell(
             ["mvn", "--batch-mode", "--quiet", "dependency:copy", f"-Dartifact=org.postgresql:postgresql:{PGJDBC_VERSION}",
              f"-DoutputDirectory={home}"]))
@@ -161,8 +156,9 @@ class Clients:
 
     def make_suite(self):
         """The folder of librdkafka's own tests, built once: about five minutes."""
-        if not shutil.which("npm") or not shutil.which("make"):
-            raise Skip("npm and make are needed (apt-get install npm make)")
+        require_tools("Node.js 26", "npm")
+        if not shutil.which("make"):
+            raise Skip("make is not installed (apt-get install make)")
         return os.path.join(cached("librdkafka-" + LIBRDKAFKA_VERSION, [], self.build_suite), LIBRDKAFKA_TESTS)
 
     def build_suite(self, home):
@@ -173,8 +169,7 @@ class Clients:
             file.extractall(home, [one for one in file if one.name.startswith("package/deps/librdkafka/")])
         source = os.path.dirname(tests)
         low = ["nice", "-n", "15"]
-        environment = dict(os.environ, CC="clang-19", CXX="clang++-19")
         # no SASL: no test that runs here has use for it; one asks for TLS without speaking it
-        self.shell(["./configure", "--disable-gssapi", "--disable-curl"], cwd=source, env=environment)
-        self.shell([*low, "make", f"-j{os.cpu_count()}", "libs"], cwd=source, env=environment)
-        self.shell([*low, "make", f"-j{os.cpu_count()}", "build"], cwd=tests, env=environment)
+        self.shell(["./configure", "--disable-gssapi", "--disable-curl"], cwd=source)
+        self.shell([*low, "make", f"-j{os.cpu_count()}", "libs"], cwd=source)
+        self.shell([*low, "make", f"-j{os.cpu_count()}", "build"], cwd=tests)

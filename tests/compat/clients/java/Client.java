@@ -36,7 +36,7 @@ import org.apache.kafka.common.header.Header;
 /**
  * Kafka's Java client against one broker: Client BOOTSTRAP TOPIC ACTION [WORDS]; prints one JSON document.
  *
- * One source for every version from 2.1.1 to 4.3.1: methods added or removed in between are called by reflection.
+ * One source for every version from 2.1.1 to 4.4.0: methods added or removed in between are called by reflection.
  */
 public class Client {
     static String bootstrap;
