@@ -107,9 +107,9 @@ export class Fixture {
 export const until = async (page, holds, what, ...args) => {
   try {
     await eventually(() => page.evaluate(`Boolean((${holds})(...${JSON.stringify(args)}))`), what);
-  } catch ({ message, cause }) {
+  } catch (error) {
     const text = await page.evaluate(() => (document.querySelector('dialog[open]') ?? document.body).innerText.slice(0, 1500));
-    throw new Error(`${message}; page text:\n${text}\n${page.problems.join('\n')}`, { cause });
+    throw new Error(`${error.message}; page text:\n${text}\n${page.problems.join('\n')}`, { cause: error });
   }
 };
 
