@@ -8,7 +8,6 @@ import unittest
 from pathlib import Path
 
 from .downloads import install_once
-from .pins import ICEBERG_JAVA
 from .ports import free_ports, is_listening
 from .server import ROOT, Server
 
@@ -23,12 +22,11 @@ def iceberg_classpath():
     def install(home):
         if shutil.which("mvn") is None:
             raise unittest.SkipTest("Maven is needed to install Apache Iceberg")
-        goal = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
-        options = [f"-Diceberg.version={ICEBERG_JAVA}", f"-DoutputDirectory={home}"]
-        subprocess.run(["mvn", "-q", "-B", "-f", POM, goal, *options], check=True)
+        goals = ["validate", "dependency:copy-dependencies"]
+        subprocess.run(["mvn", "-q", "-B", "-f", POM, *goals, f"-DoutputDirectory={home}"], check=True)
 
     digest = hashlib.sha256(POM.read_bytes()).hexdigest()[:8]
-    return f"{install_once(f'iceberg-{ICEBERG_JAVA}-{digest}', install)}/*"
+    return f"{install_once(f'iceberg-{digest}', install)}/*"
 
 
 class IcebergCatalog(Server):

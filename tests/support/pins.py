@@ -42,7 +42,6 @@ MINIO = ("minio-server", "2025.01.20.14.49.07", "minio")  # for require_program(
 OPENSEARCH = ("opensearch", "3.5.0", "opensearch")
 PYTHON = ("python", "3.14.8", "python3")  # the oldest version that the wheel supports
 SEAWEEDFS = ("seaweedfs", "4.18", "weed")
-ICEBERG_JAVA = "1.10.1"  # for iceberg_classpath()
 POSTGRES = {18: ("postgresql", "18.6", "initdb")}  # by major version
 MYSQL = {"mysql8.4": ("mysql-server", "8.4.2", "mysqld"), "mysql9": ("mysql-server", "9.6.0", "mysqld")}  # by flavor
 
