@@ -194,14 +194,11 @@ def franz_go():
         shutil.copytree(os.path.join(ROOT, "tests", "compat", "clients", "go"), source)
         binary = os.path.join(build, "client")
         environment = dict(os.environ, GOFLAGS="-mod=readonly -buildvcs=false", GOTOOLCHAIN="local", CGO_ENABLED="0")
-        run("go", "build", "-modfile", GO_MODULE, "-o", binary, ".", cwd=source, env=environment)
+        run("go", "build", "-o", binary, ".", cwd=source, env=environment)
         for codec in ("none", "gzip", "snappy", "lz4", "zstd"):
             run(binary, BOOT, "golden-go", "roundtrip", codec)
         run(binary, BOOT, "golden-go-once", "idempotent")
         run(binary, BOOT, "golden-go-admin", "admin")
-
-
-GO_MODULE = os.environ.get("GO_MODULE", "go.mod")  # go119.mod for Go below 1.26
 
 
 def varint(data, at):
