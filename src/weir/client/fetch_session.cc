@@ -19,7 +19,10 @@ void FetchSession::fill(protocol::FetchRequest& request, const std::vector<Wante
     const auto before = known_.find(one.key);
     const bool changed = before == known_.end() || before->second.topic_id != one.topic_id || !(before->second.partition == one.partition);
     if (!is_full && !changed) continue;
-    if (last == nullptr || *last != one.key.topic) name(one, version, request.topics.emplace_back().topic, request.topics.back().topic_id);
+    if (last == nullptr || *last != one.key.topic) {
+      auto& topic = request.topics.emplace_back();
+      name(one, version, topic.topic, topic.topic_id);
+    }
     last = &one.key.topic;
     request.topics.back().partitions.push_back(one.partition);
   }
