@@ -34,7 +34,7 @@ class TaskGroup {
   template <typename Fn, typename... Args>
   void spawn(Fn fn, Args... args) {
     static_assert(std::is_empty_v<Fn> || std::is_pointer_v<Fn>, "spawn takes a captureless callable and its arguments by value");
-    start(run(*this, fn, std::move(args)...));
+    start(run(Parameter<Fn>{fn}, Parameter<Args>{std::move(args)}...));
   }
 
   size_t size() const { return count_; }
@@ -70,9 +70,15 @@ class TaskGroup {
     promise_type* promise;
   };
 
+  // In a batch, GCC 16 crashes on a coroutine parameter that points to a function with types of an anonymous namespace.
+  template <typename T>
+  struct Parameter {
+    T value;
+  };
+
   template <typename Fn, typename... Args>
-  static Root run(TaskGroup&, Fn fn, Args... args) {
-    co_await fn(std::move(args)...);
+  static Root run(Parameter<Fn> fn, Parameter<Args>... args) {
+    co_await fn.value(std::move(args.value)...);
   }
   void start(Root root) {
     root.promise->group = this;

@@ -75,7 +75,8 @@ Task<void> start_stop_start(runtime::Environment& env) {
   auto slept = co_await runtime::sleep_until(env.executor, env.executor.now() + 1s);
   EXPECT_TRUE(slept);
   for (const char* dir : {"/d1", "/d2"}) {
-    for (const auto& entry : *co_await env.disk.list(dir)) EXPECT_FALSE(entry.name.ends_with("-delete")) << entry.name;
+    const auto entries = co_await env.disk.list(dir);
+    for (const auto& entry : *entries) EXPECT_FALSE(entry.name.ends_with("-delete")) << entry.name;
   }
   EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(43)));
 }

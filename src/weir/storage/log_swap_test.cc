@@ -24,7 +24,8 @@ std::string swap_path(Offset base, std::string_view suffix, std::string_view mar
 // Returns the base offsets of the segments.
 Task<std::vector<Offset>> segment_bases(runtime::Environment& env) {
   std::vector<Offset> bases;
-  for (const runtime::DirEntry& file : *co_await env.disk.list(std::string(kLogPath))) {
+  const auto files = co_await env.disk.list(std::string(kLogPath));
+  for (const runtime::DirEntry& file : *files) {
     const auto name = parse_segment_file_name(file.name);
     if (name && name->suffix == kLogSuffix && name->mark.empty()) bases.push_back(name->base);
   }
@@ -82,8 +83,8 @@ Task<void> expect_whole(runtime::Environment& env, LogRecovery recovery, size_t 
   const auto appended = (*log)->append(make_batch({}), client());
   EXPECT_TRUE(appended && appended->base_offset == Offset(kRecords));
   EXPECT_TRUE(co_await (*log)->close());
-  for (const runtime::DirEntry& file : *co_await env.disk.list(std::string(kLogPath)))
-    EXPECT_FALSE(file.name.ends_with(kSwapSuffix));
+  const auto files = co_await env.disk.list(std::string(kLogPath));
+  for (const runtime::DirEntry& file : *files) EXPECT_FALSE(file.name.ends_with(kSwapSuffix));
 }
 
 template <typename Body>
