@@ -1,28 +1,41 @@
-cmake_minimum_required(VERSION 3.25)
-project(weir VERSION 0.5.0 LANGUAGES C CXX DESCRIPTION "Kafka-compatible streaming platform")
+cmake_minimum_required(VERSION 4.4)
+project(weir VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "Kafka-compatible streaming platform")
 
-# g++ 12 destroys temporaries twice in ordinary coroutine code (docs/decisions/0001-clang-19.md): refuse it.
-if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
-  message(FATAL_ERROR "Weir needs clang 19 or newer: this is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}.\n"
-    "g++ 12 miscompiles coroutines. Use './dev build', or 'cmake --preset release' with the Debian package clang-19.")
+# Older compilers miscompile coroutines or lack parts of C++23 (docs/decisions/0001-compilers.md).
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_CXX_COMPILER_ID}}" OR NOT oldest_${CMAKE_CXX_COMPILER_ID})
+  message(FATAL_ERROR "Weir needs GCC 16, or clang 22 for sanitizers, but this is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}.\n"
+    "Use './dev build', or 'cmake --preset release'.")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # scanning would preprocess each file twice, and prevent batches
 
 set(WEIR_FLAGS "-O1;-g1" CACHE STRING "optimisation and debug flags")
 set(WEIR_SANITIZE "" CACHE STRING "sanitizers, comma separated")
 option(WEIR_UNITY "compile each module in batches (cmake/batches.cmake)" ON)
-set(WEIR_REDUCED_LEVELS "" CACHE STRING "the levels of cmake/optimization.cmake that apply: -Oz, -O0 or both")
+set(WEIR_REDUCED_LEVELS "" CACHE STRING "the levels of cmake/optimization.cmake that apply: -Og, -O0 or both")
 option(WEIR_TEST_PACKAGE "test the program that ./dev package unpacks from its tarball" OFF)
 option(WEIR_FUZZ "build the libFuzzer targets" OFF)
 option(WEIR_JEMALLOC "link the weir program with jemalloc" OFF)
 option(WEIR_WERROR "warnings are errors" ON)
 set(WEIR_PLANTED_BUG "" CACHE STRING "name of a planted bug to build in (tests of the tests)")
 
-add_compile_options(${WEIR_FLAGS} -Wall -Wextra -Wno-unused-parameter -Wno-missing-designated-field-initializers -fno-plt
-  -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+add_compile_options(${WEIR_FLAGS} -Wall -Wextra -Wno-unused-parameter -fno-plt -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # Symmetric transfer between coroutines needs tail calls, which GCC otherwise makes only from -O2.
+  add_compile_options(-foptimize-sibling-calls)
+  # GCC has one warning for omitted designated initializers, which the code relies on, and omitted positional ones.
+  add_compile_options(-Wno-missing-field-initializers)
+  # A batch includes its source files, so GCC mistakes them for headers that use an anonymous namespace.
+  add_compile_options(-Wno-subobject-linkage)
+  add_compile_options(--param=ggc-min-heapsize=1048576)  # KiB; collecting garbage in a smaller heap only costs time
+else()
+  add_compile_options(-Wno-missing-designated-field-initializers)
+endif()
 # Results must be the same as on x86-64, where char is signed and a * b + c is rounded twice.
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
   add_compile_options(-fsigned-char -ffp-contract=off)
@@ -37,8 +50,7 @@ endif()
 if(WEIR_PLANTED_BUG)
   add_compile_definitions(WEIR_PLANTED_${WEIR_PLANTED_BUG})
 endif()
-# The compiler appends its CPU time to a file, which tools/dev/compile_times.py sums by module.
-set(CMAKE_CXX_COMPILER_LAUNCHER env CC_PRINT_PROC_STAT=1 CC_PRINT_PROC_STAT_FILE=${CMAKE_BINARY_DIR}/compile-times.csv)
+set(CMAKE_CXX_COMPILER_LAUNCHER env)
 # With jemalloc and huge pages, the compiler takes less time.
 find_library(JEMALLOC_SHARED NAMES libjemalloc.so.2 HINTS /usr/lib/${CMAKE_HOST_SYSTEM_PROCESSOR}-linux-gnu NO_CMAKE_FIND_ROOT_PATH)
 if(JEMALLOC_SHARED)
@@ -46,11 +58,16 @@ if(JEMALLOC_SHARED)
 endif()
 find_program(CCACHE ccache)
 if(CCACHE)
-  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
+  # tools/dev/compile_times.py sums the recorded times by module.
+  list(APPEND CMAKE_CXX_COMPILER_LAUNCHER WEIR_COMPILE_TIMES=compile-times.txt CCACHE_PATH=${CMAKE_SOURCE_DIR}/tools/dev CCACHE_PREFIX=time-compiler
+    CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
-find_program(LLD ld.lld-19)
+find_program(LLD NAMES ld.lld-22 ld.lld)
 if(LLD)
-  add_link_options(--ld-path=${LLD})
+  # GCC finds the linker only by the name ld.lld, which it has in LLVM's own directory.
+  file(REAL_PATH ${LLD} lld_directory)
+  cmake_path(GET lld_directory PARENT_PATH lld_directory)
+  add_link_options(-B${lld_directory} -fuse-ld=lld)
 endif()
 add_compile_options(-ffunction-sections)  # lets the linker drop unused functions
 

@@ -7,34 +7,34 @@ macro(weir_optimize module)
   set(WEIR_LEVELS_${module} ${ARGN})
 endmacro()
 
-weir_optimize(protocol -Oz -O2
+weir_optimize(protocol -Og -O2
   decode describe encode equal frame frame_writer metadata_codec random records response_errors versioned weir/mirror_state
   produce fetch request_header response_header registry)
-weir_optimize(client -Oz -O2 cluster[a-z_]* consumer[a-z_]* fetch[a-z_]* partition[a-z_]* produce[a-z_]* reaction[a-z_]* replay[a-z_]*)
-weir_optimize(server -Oz -O2 [a-z_]+ quota/.* handlers/00_produce handlers/01_fetch)
-weir_optimize(node -O0 -Oz auth/.* http/.* sql/.* loopback_transport)
-weir_optimize(engine -Oz -O2 map_steps query/query_rows query/served_views query/view_reading
+weir_optimize(client -Og -O2 cluster[a-z_]* consumer[a-z_]* fetch[a-z_]* partition[a-z_]* produce[a-z_]* reaction[a-z_]* replay[a-z_]*)
+weir_optimize(server -Og -O2 [a-z_]+ quota/.* handlers/00_produce handlers/01_fetch)
+weir_optimize(node -O0 -Og auth/.* http/.* sql/.* loopback_transport)
+weir_optimize(engine -Og -O2 map_steps query/query_rows query/served_views query/view_reading
   query/query_service_writes table/conditional_producer table/key_locks table/keyed_write table/table_records table/table_writer[a-z_]*)
-weir_optimize(pgwire -Oz -O2 connection extended messages plan_cache results session types copy/copy_splitter copy/copy_reader)
+weir_optimize(pgwire -Og -O2 connection extended messages plan_cache results session types copy/copy_splitter copy/copy_reader)
 weir_optimize(cli -O0 -O2 consume[a-z_]* format[a-z_]* input_[a-z_]* line_[a-z_]* produce[a-z_]* record_[a-z_]* dump/.*)
-weir_optimize(connect -Oz -O2
+weir_optimize(connect -Og -O2
   source_task source_connector file/file_source file/record_reader file/record_splitter
   cdc/change_recorder cdc/events cdc/row_counts cdc/snapshot cdc/stale_keys cdc/values cdc/mysql/binlog_decoder cdc/mysql/mysql_types
   cdc/postgres/change_decoder cdc/postgres/pgoutput cdc/postgres/table_reader
   sink/net_changes sink/source_offsets postgres_sink/write_statements)
-weir_optimize(lake -Oz -O2
+weir_optimize(lake -Og -O2
   parquet/parquet_column parquet/parquet_chunk_reader parquet/parquet_encodings parquet/parquet_schema
   iceberg/data_files iceberg/position_deletes)
-weir_optimize(postgres -Oz -O2 connection replication)
-weir_optimize(mysql -Oz -O2 binlog connection values)
-weir_optimize(endpoints -Oz -O2 arguments handler runner)
-weir_optimize(admin -Oz)
+weir_optimize(postgres -Og -O2 connection replication)
+weir_optimize(mysql -Og -O2 binlog connection values)
+weir_optimize(endpoints -Og -O2 arguments handler runner)
+weir_optimize(admin -Og)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
 weir_optimize(sqltest -O0)
-weir_optimize(console -Oz -O0 admin/.*)
+weir_optimize(console -Og -O0 admin/.*)
 foreach(module backup chain coordinator demo metadata mirror placement raft registry s3 schema shell sql tier)
-  weir_optimize(${module} -Oz)
+  weir_optimize(${module} -Og)
 endforeach()
 
 function(weir_set_level target level)
@@ -89,10 +89,10 @@ endfunction()
 function(weir_link_module program module)
   get_property(profiled GLOBAL PROPERTY WEIR_OBJECTS_PROFILED)
   get_property(fast GLOBAL PROPERTY WEIR_OBJECTS-O2)
-  get_property(small GLOBAL PROPERTY WEIR_OBJECTS-Oz)
+  get_property(medium GLOBAL PROPERTY WEIR_OBJECTS-Og)
   get_property(modules GLOBAL PROPERTY WEIR_MODULES_OF_${module})
   list(JOIN modules | modules)
-  set(objects ${profiled} ${fast} ${small})
+  set(objects ${profiled} ${fast} ${medium})
   list(FILTER objects INCLUDE REGEX ":weir_(${modules})(_optimized)?>$")
   target_sources(${program} PRIVATE ${objects})
   target_link_libraries(${program} PRIVATE weir_${module})

@@ -2,7 +2,7 @@
 
 usage: fetch_conda.py SUBDIR/FILE.conda SHA256
 
-As with conda, $CONDA_CHANNEL_ALIAS names a mirror; it can be a file: URL. Needs CMake, but no conda client.
+As with conda, $CONDA_CHANNEL_ALIAS names a mirror; it can be a file: URL. Needs no conda client.
 """
 
 import fcntl
@@ -10,8 +10,8 @@ import hashlib
 import http.client
 import io
 import os
-import subprocess
 import sys
+import tarfile
 import tempfile
 import urllib.request
 import zipfile
@@ -36,9 +36,8 @@ def unpack(archive: bytes, home: Path) -> None:
     with tempfile.TemporaryDirectory(dir=home.parent) as work, zipfile.ZipFile(io.BytesIO(archive)) as members:
         (payload,) = (name for name in members.namelist() if name.startswith("pkg-"))
         files = Path(work, "files")
-        files.mkdir()
-        # Python reads Zstandard only from version 3.14.
-        subprocess.run(["cmake", "-E", "tar", "xf", members.extract(payload, work)], cwd=files, check=True)
+        with tarfile.open(fileobj=members.open(payload), mode="r|zst") as contents:
+            contents.extractall(files, filter="tar")
         files.rename(home)
 
 

@@ -1,9 +1,8 @@
-# Plain Linux programs for tests/bench/run and tests/bench/groups. This is a separate project: it shares no code with weir, and
-# builds with any C++20 compiler.
-cmake_minimum_required(VERSION 3.25)
+# Plain Linux programs for tests/bench/run and tests/bench/groups. This is a separate project: it shares no code with weir.
+cmake_minimum_required(VERSION 4.4)
 project(weir_bench LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 if(NOT CMAKE_BUILD_TYPE)

@@ -48,11 +48,8 @@ TLS_LISTENER = (
 def build_programs():
     """The programs of this folder, in build/bench."""
     os.makedirs(os.path.join(BUILD, "build"), exist_ok=True)
-    compiler = next((name for name in ("clang++-19", "clang++", "g++") if shutil.which(name)), None)
-    if not compiler or not shutil.which("cmake"):
-        sys.exit("bench needs cmake and a C++20 compiler (apt-get install cmake clang-19)")
-    subprocess.run(["cmake", "-S", HERE, "-B", os.path.join(BUILD, "build"), f"-DCMAKE_CXX_COMPILER={compiler}"], check=True,
-                   stdout=subprocess.DEVNULL)
+    toolchain = os.path.join(HERE, "../../cmake/gcc.cmake")
+    subprocess.run(["cmake", "-S", HERE, "-B", os.path.join(BUILD, "build"), "--toolchain", toolchain], check=True, stdout=subprocess.DEVNULL)
     subprocess.run(["cmake", "--build", os.path.join(BUILD, "build")], check=True, stdout=subprocess.DEVNULL)
 
 

@@ -31,7 +31,6 @@ SKIPPED_CHECKS = "--checks=-bugprone-forward-declaration-namespace"
 
 class Unit(NamedTuple):
     file: Path
-    compiler: str
     flags: list[str]
 
 
@@ -95,14 +94,19 @@ def sources_of(unit: Path) -> list[str]:
     return [str(Path(path).relative_to(ROOT)) for path in included if Path(path).is_relative_to(ROOT)]
 
 
+@functools.cache
+def flags_for_clang(gcc: str) -> list[str]:
+    """Makes clang use GCC's libstdc++, and ignore the options that only GCC has."""
+    directory = Path(subprocess.check_output([gcc, "-print-libgcc-file-name"], text=True).strip()).parent
+    return [f"--gcc-install-dir={directory.resolve()}", "-Wno-unknown-warning-option", "-Wno-unused-command-line-argument"]
+
+
 def unit_of(entry: dict[str, str]) -> tuple[str, Unit]:
     """The target and the compiler's arguments of an entry in compile_commands.json."""
     words = shlex.split(entry["command"])
-    compiler = next(at for at, word in enumerate(words) if "clang++" in word)
     output = words.index("-o")
-    return words[output + 1].split(".dir/")[0].split("/")[-1], Unit(
-        Path(entry["file"]), words[compiler], words[compiler + 1 : output]
-    )
+    target = words[output + 1].split(".dir/")[0].split("/")[-1]
+    return target, Unit(Path(entry["file"]), [*words[1:output], *flags_for_clang(words[0])])
 
 
 def write_units(build: Path, files: set[str]) -> list[Unit]:
@@ -133,7 +137,7 @@ def check(build: Path, unit: Unit, files: set[str]) -> str:
     """The findings of a unit in `files`."""
     # A list of all files would exceed the limit of an argument.
     lines = json.dumps([{"name": name} for name in sorted(files & reached_from(os.path.relpath(unit.file, ROOT)))])
-    command = ["clang-tidy-19", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
+    command = ["clang-tidy-22", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
     done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     return f"{unit.file}:\n{done.stdout}{done.stderr}" if done.returncode != 0 else ""
 

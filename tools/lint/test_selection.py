@@ -23,7 +23,7 @@ class SelectionTest(unittest.TestCase):
         self.write("src/weir/header.h", "")
         shutil.copy(HERE / "clang_tidy.py", self.root / "tools/lint")
         shutil.copy(HERE.parents[1] / ".clang-tidy", self.root)
-        command = f"clang++-19 -I{self.root}/src -o module.dir/file.o"
+        command = f"g++ -I{self.root}/src -o module.dir/file.o"
         entries = [{"file": str(path), "command": command} for path in self.root.glob("src/weir/*.cc")]
         self.write("build/compile_commands.json", json.dumps(entries))
         self.checked = self.root / "tools/lint/checked-commit.txt"

@@ -1,12 +1,12 @@
 # wiregen: .wire pages to C++ (see docs/internals/protocol.md). Runs on the machine that builds.
 set(sources parser.cc emit_structs.cc emit_lists.cc emit_docs.cc)
 
-# CMake's targets use the sysroot. Without that option, the same compiler builds for the host.
+# CMake's targets are for the other architecture.
 if(CMAKE_CROSSCOMPILING)
   set(program ${CMAKE_CURRENT_BINARY_DIR}/host_wiregen)
   file(GLOB headers *.h)
   add_custom_command(OUTPUT ${program}
-    COMMAND ${CMAKE_CXX_COMPILER} -std=c++${CMAKE_CXX_STANDARD} main.cc ${sources} -lfmt -o ${program}
+    COMMAND ${WEIR_GCC} --sysroot=/ -std=c++${CMAKE_CXX_STANDARD} main.cc ${sources} -lfmt -Wl,-rpath,${WEIR_GCC_RUNTIME} -o ${program}
     DEPENDS main.cc ${sources} ${headers} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMENT "Building wiregen for the host" VERBATIM)
   add_custom_target(wiregen_for_host DEPENDS ${program})
   add_executable(wiregen IMPORTED GLOBAL)

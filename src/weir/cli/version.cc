@@ -14,7 +14,7 @@ int print_version() {
 #ifdef __clang__
              "clang " __clang_version__
 #else
-             "compiler " __VERSION__
+             "GCC " __VERSION__
 #endif
   );
     return kDone;

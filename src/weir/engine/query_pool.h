@@ -64,7 +64,7 @@ class QueryPool {
   runtime::FairSemaphore short_threads_{2 * count_ + 1, count_};
   runtime::FairSemaphore scan_threads_{count_ + 1, count_};
   runtime::FairSemaphore slow_threads_{2 * kSlowThreadsPerUser, kSlowThreadsPerUser};
-  runtime::FairSemaphore scans_{kScansPerThread * (count_ + 1), kScansPerThread* count_};
+  runtime::FairSemaphore scans_{kScansPerThread * (count_ + 1), kScansPerThread * count_};
   runtime::FairSemaphore replays_{2 * kReplaysPerUser, kReplaysPerUser};
   runtime::FairSemaphore ddl_turns_{INT64_MAX, 1};
   runtime::FairSemaphore listings_{INT64_MAX, 1};

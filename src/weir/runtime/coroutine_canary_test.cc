@@ -1,6 +1,6 @@
 // Property: the compiler handles every coroutine form that this code base uses. Each test builds counted objects in one form,
 // lets the callee finish at once and again after a suspension, and fails when an object is destroyed twice, never, or while
-// it is not alive. g++ 12 fails most of them (docs/decisions/0001-clang-19.md); this file is compiled and run first.
+// it is not alive. The file runs at each optimization level of the build (docs/decisions/0001-compilers.md).
 #include <array>
 #include <functional>
 #include <memory>

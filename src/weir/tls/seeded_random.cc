@@ -24,10 +24,10 @@ int always_ready() { return 1; }
 
 // This is OpenSSL's only hook for the purpose, although it is deprecated in favor of providers.
 void set_openssl_random(const RAND_METHOD* method) {
-#pragma clang diagnostic push
-#pragma clang diagnostic ignored "-Wdeprecated-declarations"
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   RAND_set_rand_method(method);
-#pragma clang diagnostic pop
+#pragma GCC diagnostic pop
 }
 
 }  // namespace
