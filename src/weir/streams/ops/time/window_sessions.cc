@@ -232,7 +232,8 @@ class SessionGroup final : public Operator, public GroupingOperator {
     if (joins_earlier) bounds = {.start = earlier->header.start, .end = std::max(bounds.end, earlier->header.end)};
     if (joins_later) bounds = {.start = std::min(bounds.start, later->header.start), .end = later->header.end};
     if (joins_earlier && joins_later) {
-      cursor.session = join(touch(earlier->key), touch(later->key));
+      const uint32_t earlier_session = touch(earlier->key);
+      cursor.session = join(earlier_session, touch(later->key));
     } else if (joins_earlier || joins_later) {
       cursor.session = touch(joins_earlier ? earlier->key : later->key);
     } else {
