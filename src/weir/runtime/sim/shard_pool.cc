@@ -60,7 +60,8 @@ SimShardPool::~SimShardPool() { SimShardPool::stop(); }
 std::unique_ptr<SimShardPool> SimShardPool::by_seed(Environment& environment) {
   Prng prng(environment.random.word());
   if (prng.below(3) == 0) return nullptr;
-  return std::make_unique<SimShardPool>(environment.executor, 2 + prng.below(3), prng.next());
+  const size_t shards = 2 + prng.below(3);
+  return std::make_unique<SimShardPool>(environment.executor, shards, prng.next());
 }
 
 Shard& SimShardPool::shard(size_t index) { return *shards_.at(index); }
