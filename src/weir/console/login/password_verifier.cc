@@ -100,7 +100,8 @@ Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Se
     if (!who->by_token) cache(fingerprint);
     co_return who;
   }
-  const Duration pause = std::max(record_failure("host " + host), record_failure("user " + user));
+  const Duration host_pause = record_failure("host " + host);
+  const Duration pause = std::max(host_pause, record_failure("user " + user));
   ++waiting_[host];
   (void)co_await runtime::sleep_until(env_.executor, env_.executor.now() + pause, stop_.token());
   if (--waiting_[host] == 0) waiting_.erase(host);
