@@ -75,7 +75,11 @@ void Chaos::act(Kind kind) {
       world_.at(Duration(what.between(0, kCutMax.count())), [this] { world_.network().mend_all(); });
       break;
     }
-    case kPause: world_.pause(what.chance(50) ? victim_ : other, Duration(what.between(0, kPauseMax.count()))); break;
+    case kPause: {
+      const bool pauses_victim = what.chance(50);
+      world_.pause(pauses_victim ? victim_ : other, Duration(what.between(0, kPauseMax.count())));
+      break;
+    }
     case kBreak: world_.network().break_connections(other.id()); break;
     case kClock:
       world_.jump_wall_clock(victim_, Duration(what.between(-Duration(60min).count(), Duration(60min).count())));

@@ -98,8 +98,8 @@ class Writing {
   // Returns false if the connection or the producer state must be recreated.
   Task<bool> step() {
     // Leave time for a delayed request to arrive before the next epoch begins.
-    const Duration pause =
-        runtime::sample_delay(draw_, 0ns, kTransactionPause) + (std::exchange(waits_for_late_, false) ? some_time() : 0ns);
+    const Duration delay = runtime::sample_delay(draw_, 0ns, kTransactionPause);
+    const Duration pause = delay + (std::exchange(waits_for_late_, false) ? some_time() : 0ns);
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause);
     if (!co_await connect() || !co_await take_id()) co_return false;
     LateWriter::Written& written = writer_.transactions.emplace_back();
