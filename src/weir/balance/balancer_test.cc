@@ -195,7 +195,8 @@ TEST(Balancer, never_oscillates) {
     model.fixed["weir.balance.disk.percent"] = "85";
     model.fixed["min.insync.replicas"] = "2";
     for (const char* const name : {"a", "b", "c"}) {
-      model.create(name, pick(8), static_cast<int16_t>(pick(3)));
+      const int partitions = pick(8);
+      model.create(name, partitions, static_cast<int16_t>(pick(3)));
       model.partition_bytes[name] = pick(pick(150));
     }
     for (int i = 0; i < 20; ++i) {

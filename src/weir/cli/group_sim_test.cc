@@ -209,7 +209,8 @@ TEST(GroupSim, exactly_once_while_members_come_and_go) {
     GroupWorld group(seed);
     ASSERT_TRUE(group.start());
     for (int i = 0; i < 10; ++i) {
-      group.add_member(1 + group.chance.below(4), Duration(group.chance.between(3, 60)) * 1'000'000'000);
+      const uint64_t drawn = 1 + group.chance.below(4);
+      group.add_member(drawn, Duration(group.chance.between(3, 60)) * 1'000'000'000);
       group.world.run_for(Duration(group.chance.between(10, 15'000)) * 1'000'000);
     }
     group.finish();

@@ -35,11 +35,14 @@ std::string any_text(Prng& random) {
 std::string any_json(Prng& random, int depth = 0) {
   std::string text;
   switch (random.below(depth > 2 ? 3 : 5)) {
-    case 0: return text_of(Numeric::of(any_integer(random, -1000, 1000), static_cast<int>(random.below(4))));
+    case 0: {
+      const auto units = any_integer(random, -1000, 1000);
+      return text_of(Numeric::of(units, static_cast<int>(random.below(4))));
+    }
     case 1: return random.chance(50) ? "null" : "true";
     case 2: append_json_string(text, random.chance(50) ? "a" : "b.0"); return text;
-    case 3: return "[" + any_json(random, depth + 1) + "," + any_json(random, depth + 1) + "]";
-    default: return "{\"b\":" + any_json(random, depth + 1) + ",\"a\":" + any_json(random, depth + 1) + "}";
+    case 3: text = any_json(random, depth + 1); return "[" + text + "," + any_json(random, depth + 1) + "]";
+    default: text = any_json(random, depth + 1); return "{\"b\":" + text + ",\"a\":" + any_json(random, depth + 1) + "}";
   }
 }
 
@@ -51,8 +54,8 @@ decltype(Value::datum) any_value(TypeKind kind, Prng& random) {
     case kInteger: return any_integer(random, INT32_MIN, INT32_MAX);
     case kBigint: return any_integer(random, INT64_MIN, INT64_MAX);
     case kNumeric: {
-      const __int128 units =
-          static_cast<__int128>(any_integer(random, INT64_MIN, INT64_MAX)) * (random.chance(20) ? INT64_MAX / 2 : 10);
+      const auto factor = static_cast<__int128>(any_integer(random, INT64_MIN, INT64_MAX));
+      const __int128 units = factor * (random.chance(20) ? INT64_MAX / 2 : 10);
       return Numeric::of(units, static_cast<int>(random.below(kNumericScaleMax + 1)));
     }
     case kFloat8: return random.chance(50) ? kFloats[random.below(std::size(kFloats))] : (random.unit() - 0.5) * 1e6;

@@ -84,7 +84,8 @@ class Aim {
     } else if (field.kind == Kind::kRecords) {
       *reinterpret_cast<protocol::Records*>(member) = protocol::Records(SharedBytes::copy_of(batch_));
     } else if (field.kind == Kind::kInt32 && (name == "partition" || name == "index" || name.starts_with("partition_ind") || name == "partitions")) {
-      const int32_t index = static_cast<int32_t>(prng_.below(3)) - (prng_.chance(10) ? 1 : 0);
+      const auto drawn = static_cast<int32_t>(prng_.below(3));
+      const int32_t index = drawn - (prng_.chance(10) ? 1 : 0);
       std::memcpy(member, &index, sizeof index);
     } else if (field.kind == Kind::kInt64 && name.ends_with("offset")) {
       const int64_t offset = prng_.between(-1, 5);

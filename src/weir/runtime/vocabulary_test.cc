@@ -167,6 +167,8 @@ TEST(Semaphore, permits_are_conserved) {
     TaskGroup group(executor);
     int64_t held = 0;
     for (int i = 0; i < 200; ++i) {
+      const int64_t count = prng.between(1, 5);
+      const Duration patience(prng.between(1, 50));
       group.spawn(
           [](Executor* executor, Semaphore* semaphore, int64_t* held, int64_t count, Duration patience, Duration work) -> Task<void> {
             const Result<void> got = co_await semaphore->acquire(*executor, count, Deadline::at(executor->now() + patience));
@@ -178,7 +180,7 @@ TEST(Semaphore, permits_are_conserved) {
             *held -= count;
             semaphore->release(count);
           },
-          &executor, &semaphore, &held, prng.between(1, 5), Duration(prng.between(1, 50)), Duration(prng.between(1, 20)));
+          &executor, &semaphore, &held, count, patience, Duration(prng.between(1, 20)));
       executor.advance(Duration(prng.between(0, 5)));
     }
     executor.advance(1s);

@@ -327,7 +327,8 @@ TEST_F(JournalTest, an_intact_file_is_not_reported) {
   ASSERT_TRUE(start());
   Prng prng(4);
   for (int i = 0; i < 400; ++i) {
-    run(append_durably(prng.below(kJournaledLogs), prng.below(900)));
+    const uint64_t log = prng.below(kJournaledLogs);
+    run(append_durably(log, prng.below(900)));
     const Result<Bytes> file = run(runtime::read_file(*disk_, kJournalPath, kJournalBytesMax));
     if (!file) continue;
     const JournalContents contents = parse_journal(*file).value();

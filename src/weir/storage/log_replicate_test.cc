@@ -251,8 +251,8 @@ Task<void> read_on(Reading* reading, uint64_t seed) {
   Prng prng(seed);
   while (!reading->over) {
     EXPECT_TRUE(co_await runtime::sleep_until(reading->executor, reading->executor.now() + 10us));
-    const auto read =
-        co_await reading->log.read(Offset(prng.between(0, 59)), reading->log.end_offset(), 1 + prng.below(3000), true);
+    const auto from = Offset(prng.between(0, 59));
+    const auto read = co_await reading->log.read(from, reading->log.end_offset(), 1 + prng.below(3000), true);
     if (!read) {
       EXPECT_EQ(read.error().code(), ErrorCode::kOffsetOutOfRange) << read.error().describe();
       continue;

@@ -29,12 +29,18 @@ inline SchemaPtr event_schema() {
 inline constexpr size_t kTimeColumn = 6;
 
 inline Values random_event(Prng& random, TimestampUs time) {
-  const Numeric price = Numeric::of(random.between(-3, 3) * 50, random.chance(50) ? 2 : 3);
-  Values row = {{{TypeKind::kBigint}, random.between(-3, 12)},
-                {{TypeKind::kInteger}, random.between(-2, 4)},
+  const int64_t units = random.between(-3, 3) * 50;
+  const Numeric price = Numeric::of(units, random.chance(50) ? 2 : 3);
+  const int64_t id = random.between(-3, 12);
+  const int64_t quantity = random.between(-2, 4);
+  const double quarters = static_cast<double>(random.between(-8, 8)) / 4;
+  const double weight = quarters * (random.chance(10) ? -0.0 : 1.0);
+  const uint64_t letters = random.below(3);
+  Values row = {{{TypeKind::kBigint}, id},
+                {{TypeKind::kInteger}, quantity},
                 {{TypeKind::kNumeric}, price},
-                {{TypeKind::kFloat8}, static_cast<double>(random.between(-8, 8)) / 4 * (random.chance(10) ? -0.0 : 1.0)},
-                {{TypeKind::kText}, std::string(random.below(3), static_cast<char>('a' + random.below(3)))},
+                {{TypeKind::kFloat8}, weight},
+                {{TypeKind::kText}, std::string(letters, static_cast<char>('a' + random.below(3)))},
                 {{TypeKind::kBoolean}, random.chance(50)},
                 {{TypeKind::kTimestamptz}, time}};
   for (Value& value : row) {
@@ -115,7 +121,8 @@ class RandomPlan {
       keys.push_back({.left = column(left, i), .right = column(right, 0), .nulls_equal = random_.chance(20)});
     }
     if (keys.empty()) return left;  // a cross join would be too large
-    return join(left, right, std::move(keys), random_.chance(50), random_.chance(30));
+    const bool keeps_left = random_.chance(50);
+    return join(left, right, std::move(keys), keeps_left, random_.chance(30));
   }
 
   PlanPtr any_union(const PlanPtr& input) {
@@ -183,8 +190,8 @@ class RandomPlan {
     for (;;) {
       const std::string_view name = kNames[random_.below(std::size(kNames))];
       const ExpressionPtr argument = name == "count" && random_.chance(30) ? nullptr : expression(input);
-      auto made = columnar::make_aggregate(name, argument, argument != nullptr && random_.chance(30),
-                                           random_.chance(30) ? condition(input) : nullptr);
+      const bool is_distinct = argument != nullptr && random_.chance(30);
+      auto made = columnar::make_aggregate(name, argument, is_distinct, random_.chance(30) ? condition(input) : nullptr);
       if (made) return *made;
     }
   }

@@ -26,10 +26,12 @@ class Changes {
   // Generates the next epoch. Event time advances, and rows may be days late.
   std::vector<Batch> next(Frontier& at) {
     const TimestampUs closed = at.watermark == kNoTime ? kNoTime : at.watermark - kWindowRetentionUs;
-    time_ += static_cast<int64_t>(random_.below(3) * random_.below(10)) * kHour;
+    const uint64_t factor = random_.below(3);
+    time_ += static_cast<int64_t>(factor * random_.below(10)) * kHour;
     std::vector<std::pair<Values, int64_t>> rows;
     for (uint64_t count = random_.chance(10) ? 0 : random_.below(25); count > 0; --count) {
-      const int64_t age = static_cast<int64_t>(random_.below(100)) * (random_.chance(20) ? kHour : kHour / 100);
+      const auto age_units = static_cast<int64_t>(random_.below(100));
+      const int64_t age = age_units * (random_.chance(20) ? kHour : kHour / 100);
       const int64_t weight = !is_append_only_ && random_.chance(10) ? 2 : 1;
       rows.emplace_back(random_event(random_, time_ - age), weight);
       for (int64_t i = 0; i < weight; ++i) present_.push_back({rows.back().first, closed});

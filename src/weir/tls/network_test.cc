@@ -467,7 +467,8 @@ TEST(TlsNetwork, simulations_are_deterministic) {
     SimNode& node = world.add_node("localhost");
     const auto body = [](runtime::Environment env) -> Task<void> {
       const TestCa ca;
-      TestTlsNode place = co_await make_place(env, ca.server(), ca.client());
+      auto server = ca.server();
+      TestTlsNode place = co_await make_place(env, std::move(server), ca.client());
       for (int i = 0; i < 10; ++i) {
         TestConnection ends = co_await connect_ends(place);
         TaskGroup group(env.executor);

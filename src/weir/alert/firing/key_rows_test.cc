@@ -91,7 +91,8 @@ TEST(KeyRows, each_row_fires_once) {
   for (uint64_t seed = 0; seed < 24; ++seed) {
     SCOPED_TRACE(seed);
     Prng random(seed);
-    Definition definition = household_alert(random.between(0, 2) * 10, random.between(0, 2) * 25);
+    const int64_t delay_s = random.between(0, 2) * 10;
+    Definition definition = household_alert(delay_s, random.between(0, 2) * 25);
     if (random.chance(50)) definition.row_key = std::vector<size_t>();
     std::vector<ShopEvent> events;
     for (int64_t second = 0; second < kHouseholdSeconds; ++second) {

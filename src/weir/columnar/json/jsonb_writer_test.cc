@@ -54,7 +54,8 @@ std::string random_jsonb_record(std::string_view form, Prng& random) {
   constexpr std::string_view kBytes("\"\\{}[],: \n\0\x80.e0", 15);
   std::string record = R"({"j":)";
   for (const char c : form) record += c == '_' ? random_json_value(random) : std::string(1, c);
-  record += fmt::format(R"(,"unread":[{}],"n":{}}})", random_json_value(random), random.below(10) == 0 ? "true" : "1");
+  const std::string unread = random_json_value(random);
+  record += fmt::format(R"(,"unread":[{}],"n":{}}})", unread, random.below(10) == 0 ? "true" : "1");
   if (random.below(8) == 0) record[random.below(record.size())] = kBytes[random.below(kBytes.size())];
   return record;
 }

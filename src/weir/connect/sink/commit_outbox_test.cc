@@ -115,8 +115,10 @@ class CommitOutboxTest : public testing::Test {
 TEST_F(CommitOutboxTest, TargetFollowsTheResultThroughCrashes) {
   std::minstd_rand random(1);
   for (int step = 0; step < 1500; ++step) {
-    for (auto changes = random() % 4; changes > 0; --changes)
-      change(static_cast<int64_t>(random() % 12), static_cast<int64_t>(random() % 4));
+    for (auto changes = random() % 4; changes > 0; --changes) {
+      const auto key = static_cast<int64_t>(random() % 12);
+      change(key, static_cast<int64_t>(random() % 4));
+    }
     finish_epoch();
     if (random() % 2 == 0) sync();
     if (random() % 2 == 0) ASSERT_NO_FATAL_FAILURE(write(random() % 3 != 0));

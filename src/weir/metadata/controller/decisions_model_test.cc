@@ -205,8 +205,11 @@ void ModelCluster::set_min_insync(int number) {
 void ModelCluster::step() {
   const int what = any(100);
   if (what < 25) return produce(any_topic());
-  if (what < 45) return replicate(any_topic(), any_broker());
-  if (what < 60) return propose_isr(any_topic(), any(3) == 0);
+  if (what < 60) {
+    const auto& topic = any_topic();
+    if (what < 45) return replicate(topic, any_broker());
+    return propose_isr(topic, any(3) == 0);
+  }
   if (what < 75) return pass(Duration(1ms) * any(1'900));
   if (what < 82) return start(any_broker());
   if (what < 88) return crash(any_broker());

@@ -10,10 +10,14 @@ namespace weir::streams::fixture {
 namespace {
 
 std::string random_json_event(Prng& random, TimestampUs time) {
-  return fmt::format(R"({{"id":{},"quantity":{},"price":{}.{},"weight":{},"name":"{}","is_new":{},"at":"{}"}})",
-                     random.chance(3) ? "[]" : std::to_string(random.between(-3, 12)), random.between(-2, 4), random.below(3),
-                     random.chance(50) ? "5" : "50", random.between(-8, 8), std::string(random.below(3), 'a'), random.chance(50),
-                     columnar::iso_text(time));
+  const std::string id = random.chance(3) ? "[]" : std::to_string(random.between(-3, 12));
+  const int64_t quantity = random.between(-2, 4);
+  const uint64_t whole = random.below(3);
+  const char* const fraction = random.chance(50) ? "5" : "50";
+  const int64_t weight = random.between(-8, 8);
+  const auto name = std::string(random.below(3), 'a');
+  return fmt::format(R"({{"id":{},"quantity":{},"price":{}.{},"weight":{},"name":"{}","is_new":{},"at":"{}"}})", id, quantity,
+                     whole, fraction, weight, name, random.chance(50), columnar::iso_text(time));
 }
 
 std::vector<size_t> group_key_of(const PlanNode& plan) {

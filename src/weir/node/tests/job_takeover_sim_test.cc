@@ -287,7 +287,8 @@ TEST_F(JobTakeoverSim, copies_a_topic) {
   EXPECT_TRUE(copy.job->replica_status().is_released);
   advance_base(promote(copy));
   EXPECT_EQ(owner.code(), ErrorCode::kProducerFenced);
-  EXPECT_EQ(row_texts(open(add_job()).view(0)), row_texts(copy.view(0)));
+  const auto reopened = row_texts(open(add_job()).view(0));
+  EXPECT_EQ(reopened, row_texts(copy.view(0)));
 }
 
 // Property: a copy of a directory has the state that recovery would find, whether the log has one file or several, and a torn

@@ -136,7 +136,8 @@ TEST_P(SqlChaosSim, views_and_sinks_stay_exact) {
   for (const std::string_view topic : {"plain", "atomic", "indirect"})
     expect_soon(0, fmt::format("SELECT count(*), count(DISTINCT n) FROM topics.{}", topic), {fmt::format("{0}|{0}", kRounds)});
   world_.run_for(60s);
-  EXPECT_EQ(count_job_topics(), ask(0, "SELECT job FROM weir.jobs").size());
+  const auto job_topics = count_job_topics();
+  EXPECT_EQ(job_topics, ask(0, "SELECT job FROM weir.jobs").size());
 }
 
 uint64_t chaos_seeds() { return std::getenv("WEIR_LONG") == nullptr ? 2 : 16; }  // NOLINT(concurrency-mt-unsafe)

@@ -339,8 +339,10 @@ TEST_P(SqlChainsSim, chains_equal_ad_hoc_queries) {
   };
   constexpr int kRounds = 40;
   for (int round = 0; round < kRounds; ++round) {
-    execute(draw(4) == 0 ? fmt::format("DELETE FROM t WHERE k = {}", draw(8))
-                         : fmt::format("INSERT INTO t VALUES ({}, {})", draw(8), draw(10)));
+    const bool deletes = draw(4) == 0;
+    const auto key = draw(8);
+    execute(deletes ? fmt::format("DELETE FROM t WHERE k = {}", key)
+                    : fmt::format("INSERT INTO t VALUES ({}, {})", key, draw(10)));
     execute(fmt::format("INSERT INTO log VALUES ({}), ({})", 2 * round, 2 * round + 1));
     world_.run_for(Duration(1ms) * draw(draw(4) == 0 ? 1500 : 30));
     const size_t event = queries.empty() ? 0 : draw(7);
@@ -360,8 +362,8 @@ TEST_P(SqlChainsSim, chains_equal_ad_hoc_queries) {
   for (size_t view = 0; view < queries.size(); ++view) execute(fmt::format("ALTER MATERIALIZED VIEW {} RESUME", name_of(view)));
   world_.run_for(10s);
   for (size_t view = 0; view < queries.size(); ++view) {
-    EXPECT_EQ(ask(fmt::format("SELECT * FROM {} ORDER BY k, v", name_of(view))),
-              ask(fmt::format("SELECT * FROM ({}) q ORDER BY k, v", queries[view])))
+    const auto stored = ask(fmt::format("SELECT * FROM {} ORDER BY k, v", name_of(view)));
+    EXPECT_EQ(stored, ask(fmt::format("SELECT * FROM ({}) q ORDER BY k, v", queries[view])))
         << name_of(view) << ": " << queries[view];
     EXPECT_THAT(failure_of(name_of(view)), IsEmpty());
   }

@@ -81,7 +81,11 @@ class ModelCluster final : ModelNetwork {
       case 0: crash(any()); break;
       case 1: crash(controller_.image().partition.leader); break;
       case 2: isolate(any()); break;
-      case 3: cut_link(any(), any()); break;
+      case 3: {
+        const BrokerId one = any();
+        cut_link(one, any());
+        break;
+      }
       case 4:
         controller_.elect(any());
         publish();

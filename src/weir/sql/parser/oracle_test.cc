@@ -234,13 +234,23 @@ class RandomExprs {
       case 1: return fmt::format("{} {}", pick({"-", "+", "NOT", "~"}), left);
       case 2: return left + pick({" IS NULL", " IS NOT TRUE", "::int", "::text", " ISNULL"});
       case 3: return fmt::format("CASE WHEN {} THEN {} END", left, expr(depth - 1));
-      case 4: return fmt::format("{}{} ({}, 1)", left, pick({" IN", " NOT IN"}), expr(depth - 1));
-      case 5: return fmt::format("{} {} {} AND {}", left, pick({"BETWEEN", "NOT BETWEEN"}), expr(0), expr(depth - 1));
-      case 6: return fmt::format("{} {} {}", left, pick({"LIKE", "NOT ILIKE", "IS DISTINCT FROM"}), expr(depth - 1));
-      default:
-        return fmt::format("{} {} {}", left,
-                           pick({"+", "-", "*", "/", "%", "^", "||", "->", "=", "<", ">=", "<>", "AND", "OR", "AT TIME ZONE"}),
-                           expr(depth - 1));
+      case 4: {
+        const auto word = pick({" IN", " NOT IN"});
+        return fmt::format("{}{} ({}, 1)", left, word, expr(depth - 1));
+      }
+      case 5: {
+        const auto word = pick({"BETWEEN", "NOT BETWEEN"});
+        const std::string low = expr(0);
+        return fmt::format("{} {} {} AND {}", left, word, low, expr(depth - 1));
+      }
+      case 6: {
+        const auto word = pick({"LIKE", "NOT ILIKE", "IS DISTINCT FROM"});
+        return fmt::format("{} {} {}", left, word, expr(depth - 1));
+      }
+      default: {
+        const auto word = pick({"+", "-", "*", "/", "%", "^", "||", "->", "=", "<", ">=", "<>", "AND", "OR", "AT TIME ZONE"});
+        return fmt::format("{} {} {}", left, word, expr(depth - 1));
+      }
     }
   }
 

@@ -49,10 +49,12 @@ struct LoggedTables {
     for (uint64_t left = 1 + prng.below(changes_max); left > 0; --left) {
       Table& table = prng.chance(50) ? groups : sorted;
       const std::string key = "key" + std::to_string(prng.below(keys));
-      if (prng.chance(25))
+      if (prng.chance(25)) {
         table.erase(key);
-      else
-        table.put(key, std::string(prng.below(40), static_cast<char>('a' + prng.below(26))));
+      } else {
+        const uint64_t length = prng.below(40);
+        table.put(key, std::string(length, static_cast<char>('a' + prng.below(26))));
+      }
     }
   }
   // Also prepares the record.

@@ -25,7 +25,8 @@ using OrderModel = std::map<std::string, OrderedEntry>;
 std::string similar_order_key(Prng& random) {
   constexpr size_t kRunBytes[] = {0, 7, 15, 16, 61, 62, 63, 80};
   constexpr char kBytes[] = {'\0', '\0', '\x01', '\x80', '\xff'};
-  std::string key(kRunBytes[random.below(std::size(kRunBytes))], random.chance(50) ? '\0' : 'k');
+  const auto length = kRunBytes[random.below(std::size(kRunBytes))];
+  std::string key(length, random.chance(50) ? '\0' : 'k');
   for (size_t left = random.below(20); left > 0; --left) key += kBytes[random.below(std::size(kBytes))];
   return key;
 }

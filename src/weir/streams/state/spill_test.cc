@@ -32,8 +32,12 @@ std::string numbered_key(size_t number) { return fmt::format("{:09}", number); }
 
 // Keys with shared prefixes of many lengths, and with zeros, which the inline parts of keys are padded with.
 std::string awkward_key(Prng& random, uint64_t variety) {
-  std::string key(random.below(4) * random.below(30), 'p');
-  if (random.chance(50)) key += std::to_string(random.below(variety)) + std::string(random.below(2) * 20, 's');
+  const uint64_t factor = random.below(4);
+  std::string key(factor * random.below(30), 'p');
+  if (random.chance(50)) {
+    key += std::to_string(random.below(variety));
+    key += std::string(random.below(2) * 20, 's');
+  }
   for (uint64_t left = random.below(5); left > 0; --left) key += std::string_view("\0\0a\xff", 4)[random.below(4)];
   return key;
 }
@@ -68,7 +72,8 @@ class TableExercise {
     if (random_.chance(shrinks ? 80 : 15)) {
       ASSERT_EQ(table_->erase(key), model_.erase(key) > 0);
     } else if (random_.chance(50)) {
-      model_[key].assign(random_.below(random_.chance(1) ? 70'000 : 100), static_cast<char>(random_.next()));
+      const uint64_t length = random_.below(random_.chance(1) ? 70'000 : 100);
+      model_[key].assign(length, static_cast<char>(random_.next()));
       table_->put(key, model_[key]);
     } else {
       const Table::RowRef place = table_->edit(key, 4);

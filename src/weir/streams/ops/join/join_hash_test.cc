@@ -184,7 +184,9 @@ TEST(HashJoin, probes_see_the_earlier_batches_of_an_epoch) {
   CountedJoin counted;
   for (size_t epoch = 0; epoch < 8; ++epoch) {
     for (int batch = 0; batch < 10; ++batch) {
-      counted.change(counted.random() % 2, 1 + counted.random() % 150, counted.random() % 2 == 0 ? 3 : 500);
+      const auto side = counted.random() % 2;
+      const auto rows = 1 + counted.random() % 150;
+      counted.change(side, rows, counted.random() % 2 == 0 ? 3 : 500);
       while (batch == 6 && counted.join->flush({}, counted.out) == Step::kMoreOutput) continue;
     }
     counted.finish_and_compare();
