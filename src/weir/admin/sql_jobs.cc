@@ -6,7 +6,6 @@
 
 #include "weir/admin/partitions.h"
 #include "weir/base/amounts.h"
-#include "weir/base/is_among.h"
 #include "weir/base/weir_topics.h"
 
 namespace weir::admin {
@@ -132,7 +131,7 @@ void check_sql_members(const Result<placement::GroupDescription>& group, const s
     return;
   }
   for (const BrokerId id : brokers) {
-    if (is_among(group->placement.members, std::to_string(id.value()))) continue;
+    if (std::ranges::contains(group->placement.members, std::to_string(id.value()))) continue;
     findings.push_back(
         {Severity::kWarning, fmt::format("broker {}", id.value()),
          "runs no shared SQL jobs: its own objects conflict with the shared catalog, or its SQL process is not running",

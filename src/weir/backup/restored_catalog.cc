@@ -7,7 +7,6 @@
 
 #include "weir/auth/principal.h"
 #include "weir/auth/roles.h"
-#include "weir/base/is_among.h"
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/local_files.h"
@@ -110,7 +109,7 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
   catalog.objects = objects.file;
   // Of a cluster's properties only the nodes whose files objects use apply here, if those nodes exist.
   for (const auto& [key, value] : saved.properties) {
-    if (target.nodes.empty() || (engine::is_file_member_property(key) && is_among(target.nodes, value)))
+    if (target.nodes.empty() || (engine::is_file_member_property(key) && std::ranges::contains(target.nodes, value)))
       catalog.properties[key] = value;
   }
   WEIR_CHECK(engine::pin_local_objects(objects, target.nodes.empty() ? "" : target.nodes.front(), catalog));

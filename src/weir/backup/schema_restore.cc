@@ -6,7 +6,6 @@
 
 #include "weir/backup/batch_file.h"
 #include "weir/base/amounts.h"
-#include "weir/base/is_among.h"
 
 namespace weir::backup {
 
@@ -15,7 +14,7 @@ using registry::kSchemasTopic;
 Task<Result<void>> SchemaRestore::prepare(const Manifest* manifest) {
   const auto topic = std::ranges::find(manifest->topics, kSchemasTopic, &BackupTopic::name);
   if (topic == manifest->topics.end() || topic->partitions.size() != 1) co_return Result<void>();
-  if (!args_.topics.empty() && !is_among(args_.topics, topic->name)) {
+  if (!args_.topics.empty() && !std::ranges::contains(args_.topics, topic->name)) {
     // Only for warnings. The user may lack the permission, and the rest of a damaged backup can be restored.
     const Result<bool> read = co_await read_target();
     is_target_known_ = read.has_value();

@@ -12,7 +12,6 @@
 #include "weir/backup/job_state.h"
 #include "weir/backup/sql_reader.h"
 #include "weir/base/crc32c.h"
-#include "weir/base/is_among.h"
 #include "weir/engine/topic_names.h"
 #include "weir/runtime/private_file.h"
 
@@ -132,7 +131,7 @@ Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* conte
   if (is_cluster_catalog) {
     const Result<placement::GroupDescription> members = co_await admin::describe_sql_group(&context->cluster);
     for (const client::Broker& broker : context->cluster.brokers()) {
-      if (!members || is_among(members->placement.members, std::to_string(broker.id.value()))) continue;
+      if (!members || std::ranges::contains(members->placement.members, std::to_string(broker.id.value()))) continue;
       sql.warnings.push_back(
           fmt::format("objects that node {} has not imported into the shared catalog, if any, are not in the backup\n"
                       "run weir doctor",

@@ -11,7 +11,6 @@
 #include "weir/backup/sql_reader.h"
 #include "weir/backup/statement_offsets.h"
 #include "weir/base/amounts.h"
-#include "weir/base/is_among.h"
 #include "weir/base/terminal_text.h"
 #include "weir/base/text.h"
 #include "weir/engine/job/job_layout.h"
@@ -77,7 +76,7 @@ std::string offsets_clause(const BackupTopic& topic, const std::vector<streams::
 }  // namespace
 
 void SqlRestore::warn(std::string warning) {
-  if (!is_among(plan_.warnings, warning)) plan_.warnings.push_back(std::move(warning));
+  if (!std::ranges::contains(plan_.warnings, warning)) plan_.warnings.push_back(std::move(warning));
 }
 
 Task<Result<void>> SqlRestore::prepare() {

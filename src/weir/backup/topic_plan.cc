@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/amounts.h"
-#include "weir/base/is_among.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/base/weir_topics.h"
 
@@ -136,8 +135,8 @@ TopicConfigs requested_configs(const BackupTopic& topic, const TopicConfigs& all
   }
   // The retention of a topic that was only compacted had no effect, and must not gain one unless it is requested too.
   const std::pair<std::string, std::string> compact("cleanup.policy", "compact");
-  const bool was_compacted =
-      is_among(topic.configs, compact) || is_among(topic.inherited_configs.value_or(SavedConfigs()), compact);
+  const bool was_compacted = std::ranges::contains(topic.configs, compact) ||
+                             std::ranges::contains(topic.inherited_configs.value_or(SavedConfigs()), compact);
   const auto policy = configs.find("cleanup.policy");
   if (was_compacted && policy != configs.end() && policy->second.contains("delete"))
     configs.insert({{"retention.ms", "-1"}, {"retention.bytes", "-1"}});
@@ -148,7 +147,7 @@ TopicConfigs restored_configs(const BackupTopic& topic, const TargetDefaults& de
                               PlanMessages& messages) {
   TopicConfigs configs = requested;
   for (const auto& [name, value] : topic.configs) {
-    if (!is_among(kThrottleOptions, name)) {
+    if (!std::ranges::contains(kThrottleOptions, name)) {
       configs.emplace(name, value);
     } else if (!value.empty() && !requested.contains(name)) {
       messages.notes.add(topic.name,
@@ -157,7 +156,7 @@ TopicConfigs restored_configs(const BackupTopic& topic, const TargetDefaults& de
   }
   if (!topic.inherited_configs) return configs;
   for (const auto& [name, value] : *topic.inherited_configs) {
-    const bool is_limit = is_among(kTimestampLimits, name) && (value != kUnlimitedMs || defaults.contains(name));
+    const bool is_limit = std::ranges::contains(kTimestampLimits, name) && (value != kUnlimitedMs || defaults.contains(name));
     if ((is_required_option(name) || is_limit) && !is_target_default(defaults, name, value))
       configs.emplace(name, normalized_config(name, value));
   }
@@ -201,7 +200,7 @@ TopicConfigs loading_configs(const TopicPlan& plan, const TargetDefaults& defaul
   return configs;
 }
 
-bool is_required_option(std::string_view name) { return is_among(kRequiredOptions, name); }
+bool is_required_option(std::string_view name) { return std::ranges::contains(kRequiredOptions, name); }
 
 int64_t required_replicas(const TopicPlan& plan, const TargetDefaults& defaults) {
   int64_t count = 1;
@@ -227,7 +226,7 @@ void describe_plan(const BackupTopic& topic, const TopicPlan& plan, const Target
         !is_target_default(defaults, name, value)) {
       messages.notes.add(topic.name,
                          fmt::format("{}={}, a default of the original cluster, is now a topic override", name, own->second));
-    } else if (own == plan.restored.end() && is_among(kDurabilityOptions, name) && defaults.contains(name) &&
+    } else if (own == plan.restored.end() && std::ranges::contains(kDurabilityOptions, name) && defaults.contains(name) &&
                !is_target_default(defaults, name, value)) {
       messages.notes.add(topic.name, fmt::format("this cluster's default {}={} applies; the original had {}", name,
                                                  *defaults.at(name).begin(), value));

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 
 namespace weir::connect {
@@ -19,7 +18,7 @@ Result<std::vector<http::Field>> read_header_options(Options& options, std::stri
     std::ranges::replace(name, '_', '-');
     if (name.empty() || name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos)
       return options.invalid(option, "the name of a header consists of letters, digits and underscores");
-    if (is_among(kOwnHeaders, name)) return options.invalid(option, "Weir sets this header itself");
+    if (std::ranges::contains(kOwnHeaders, name)) return options.invalid(option, "Weir sets this header itself");
     WEIR_TRY(std::string value, options.secret(option));
     headers.push_back({std::move(name), std::move(value)});
   }

@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "weir/base/assert.h"
-#include "weir/base/is_among.h"
 
 namespace weir::connect {
 
 std::optional<Offset> stored_end_of(const Checkpoint& checkpoint, const std::string& topic, Uuid topic_id) {
   // A restored topic is in the cut but not in `topics`, and may have later records.
-  if (!checkpoint.cut || checkpoint.is_past_cut || !is_among(checkpoint.topics, topic_id.text())) return std::nullopt;
+  if (!checkpoint.cut || checkpoint.is_past_cut || !std::ranges::contains(checkpoint.topics, topic_id.text()))
+    return std::nullopt;
   for (const streams::TableCut& table : checkpoint.cut->tables) {
     if (table.topic_id == topic_id && table.topic == topic && !table.ends.empty()) return table.ends.front();
   }

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/client/recoveries.h"
 #include "weir/client/transaction.h"
@@ -107,7 +106,7 @@ Task<Result<void>> SourceTask::attempt() {
     SourceStart start{checkpoint_.position, spec_.tables, this, this};
     // A topic that was deleted lacks what precedes the position.
     for (size_t i = 0; i < topics->size(); ++i) {
-      if (!is_among(checkpoint_.topics, (*topics)[i])) start.lost_tables.push_back(i);
+      if (!std::ranges::contains(checkpoint_.topics, (*topics)[i])) start.lost_tables.push_back(i);
       if (has_tables() && cuts_.is_empty(i)) start.empty_tables.push_back(i);
     }
     snapshots_.insert(start.lost_tables.begin(), start.lost_tables.end());

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
@@ -156,7 +155,8 @@ Task<Result<void>> create_source_topics(client::Cluster* cluster, std::string so
 Task<Result<bool>> has_foreign_records(const Context* context, client::Cluster* cluster, std::string source, std::string topic,
                                        const std::optional<Checkpoint>* checkpoint, client::Patience patience) {
   WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
-  if (existing.empty() || (*checkpoint && is_among((*checkpoint)->topics, existing.front()->id.text()))) co_return false;
+  if (existing.empty() || (*checkpoint && std::ranges::contains((*checkpoint)->topics, existing.front()->id.text())))
+    co_return false;
   client::Admin admin(*cluster);
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
   if (std::ranges::none_of(ends, [](const client::PartitionOffset& end) { return end.offset.value() > 0; })) co_return false;

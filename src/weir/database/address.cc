@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/alternatives.h"
-#include "weir/base/is_among.h"
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
@@ -89,7 +88,8 @@ Result<uint8_t> url_choice(const UrlDialect& dialect, std::string_view name, std
 
 Result<UrlParameters> parse_url(const UrlDialect& dialect, std::string_view url, Address& into) {
   const std::string expected = fmt::format("expected {}://USER@HOST[:PORT]/DATABASE", *dialect.schemes.begin());
-  if (!url.contains("://") || !is_among(dialect.schemes, url.substr(0, url.find("://")))) return invalid_url(dialect, expected);
+  if (!url.contains("://") || !std::ranges::contains(dialect.schemes, url.substr(0, url.find("://"))))
+    return invalid_url(dialect, expected);
   std::string_view query = url.substr(url.find("//") + 2);
   into = {.at = {}, .user = "", .ssl_mode = SslMode::kPrefer};
   // The user comes first, so that no part of a password with an unescaped / or ? is taken for something else.
@@ -107,7 +107,7 @@ Result<UrlParameters> parse_url(const UrlDialect& dialect, std::string_view url,
     std::string_view encoded = take_part(query, '&');
     const std::string_view name = take_part(encoded, '=');
     WEIR_TRY(const std::string value, decoded_url_part(dialect, encoded));
-    if (is_among(dialect.further_parameters, name))
+    if (std::ranges::contains(dialect.further_parameters, name))
       further.emplace_back(name, value);
     else
       WEIR_CHECK(apply_url_parameter(dialect, into, name, value));

@@ -7,7 +7,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/ip_address.h"
-#include "weir/base/is_among.h"
 #include "weir/base/metric_text.h"
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
@@ -97,7 +96,7 @@ http::BodyRule Handler::body_rule(const http::Request& head) const {
 
 // Browsers also send the origin in a POST to the page's own server.
 bool Handler::allows_origin(const http::Request& request, const std::string& origin) const {
-  if (is_among(options_.origins, "*") || is_among(options_.origins, ascii_lower(origin))) return true;
+  if (std::ranges::contains(options_.origins, "*") || std::ranges::contains(options_.origins, ascii_lower(origin))) return true;
   const std::string* const site = request.field("Sec-Fetch-Site");
   return site != nullptr && *site == "same-origin";
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/codec/crc32.h"
 #include "weir/codec/gzip.h"
@@ -62,8 +61,9 @@ Result<ByteView> uncompressed_rest(const Event& event, Reader& in, Bytes& scratc
 
 void read_type_parameters(Reader& in, Column& column) {
   using enum ColumnType;
-  if (is_among(std::array{kFloat, kDouble, kBlob, kGeometry, kJson, kVector}, column.type)) column.size = read_le(in, 1);
-  if (is_among(std::array{kTimestamp, kDatetime, kTime}, column.type)) column.scale = read_le(in, 1);
+  if (std::ranges::contains(std::array{kFloat, kDouble, kBlob, kGeometry, kJson, kVector}, column.type))
+    column.size = read_le(in, 1);
+  if (std::ranges::contains(std::array{kTimestamp, kDatetime, kTime}, column.type)) column.scale = read_le(in, 1);
   if (column.type == kVarchar) column.size = read_le(in, 2);
   if (column.type != kBit && column.type != kDecimal && column.type != kChar) return;
   const uint64_t first = read_le(in, 1);
@@ -91,7 +91,7 @@ void read_optional_field(uint64_t field, Reader& in, std::vector<Column>& all, F
   };
   std::vector<Column*> columns;
   for (Column& column : all) {
-    const auto is = [&](std::initializer_list<ColumnType> types) { return is_among(types, column.type); };
+    const auto is = [&](std::initializer_list<ColumnType> types) { return std::ranges::contains(types, column.type); };
     const bool has_characters = is({kChar, kVarchar, kBlob, flavor == Flavor::kMariadb ? kGeometry : kVector});
     if (field == kNames || (field == kSigns && is({kTiny, kShort, kInt24, kLong, kLongLong, kYear, kFloat, kDouble, kDecimal})) ||
         ((field == kDefaultCollation || field == kCollations) && has_characters) || (field == kSetLabels && is({kSet})) ||
@@ -137,7 +137,7 @@ EventKind Event::kind() const {
     case 38: return kXaPrepare;
     case 39: return kPartialUpdate;
     case 40: return kPayload;
-    default: return is_among(kIgnoredTypes, type) || (flags & kIgnorableFlag) != 0 ? kIgnored : kUnknown;
+    default: return std::ranges::contains(kIgnoredTypes, type) || (flags & kIgnorableFlag) != 0 ? kIgnored : kUnknown;
   }
   // clang-format on
 }

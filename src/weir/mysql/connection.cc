@@ -3,7 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
+#include <algorithm>
+
 #include "weir/base/sql_state.h"
 #include "weir/base/terminal_text.h"
 
@@ -80,8 +81,9 @@ Result<std::optional<ByteView>> Connection::take_packet() {
   if (as_text(in.rest()).starts_with('#')) in.skip(6);  // the SQLSTATE
   server_error_ = static_cast<ServerError>(number);
   std::string message = fmt::format("{} (error {})", escape_controls(as_text(in.rest())), number);
-  if (is_among(kPrivilegeErrors, number)) return fail(SqlState::kInsufficientPrivilege, std::move(message));
-  return fail(is_among(kTransientErrors, number) ? ErrorCode::kUnavailable : ErrorCode::kInvalidRequest, std::move(message));
+  if (std::ranges::contains(kPrivilegeErrors, number)) return fail(SqlState::kInsufficientPrivilege, std::move(message));
+  return fail(std::ranges::contains(kTransientErrors, number) ? ErrorCode::kUnavailable : ErrorCode::kInvalidRequest,
+              std::move(message));
 }
 
 Task<Result<ByteView>> Connection::read_packet() {

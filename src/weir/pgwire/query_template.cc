@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "weir/base/is_among.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/sql/parser/lexer.h"
@@ -25,15 +24,15 @@ class ValuePositions {
     if (is_write_ && (token.is_word("values") || (has_rows_ && follows_row && token.is_symbol(",")))) {
       has_rows_ = expects_value_ = true;
     } else if (token.kind == sql::TokenKind::kName) {
-      expects_value_ = is_among(kWords, token.text) || (expects_value_ && token.text == "array");
+      expects_value_ = std::ranges::contains(kWords, token.text) || (expects_value_ && token.text == "array");
       is_in_list_ = is_in_list_ && is_type;
     } else if (token.is_symbol("(") || token.is_symbol("[")) {
       is_in_list_ = expects_value_;
     } else if (token.is_symbol(")") || token.is_symbol("]")) {
       is_in_list_ = expects_value_ = false;
     } else {
-      expects_value_ =
-          token.kind == sql::TokenKind::kSymbol && (token.text == "," ? is_in_list_ : is_among(kComparisons, token.text));
+      expects_value_ = token.kind == sql::TokenKind::kSymbol &&
+                       (token.text == "," ? is_in_list_ : std::ranges::contains(kComparisons, token.text));
     }
   }
 

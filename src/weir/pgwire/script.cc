@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/pgwire/positions.h"
 #include "weir/sql/parser/lexer.h"
@@ -49,19 +48,20 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
   constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh", "test", "grant", "revoke"};
   const bool is_about_role = (word.is_word("create") || word.is_word("drop")) && tokens[1].is_word("role");
-  if (is_among(kWriteWords, word.text) || is_create_table_as(tokens) || is_about_role) return StatementKind::kWrite;
+  if (std::ranges::contains(kWriteWords, word.text) || is_create_table_as(tokens) || is_about_role) return StatementKind::kWrite;
   if (word.is_word("declare")) return StatementKind::kDeclare;
   if (word.is_word("fetch") || word.is_word("move")) return StatementKind::kFetch;
   if (word.is_word("copy")) return StatementKind::kCopy;
   if (word.is_word("prepare")) return StatementKind::kPrepare;
   if (word.is_word("execute") || (word.is_word("explain") && explains_execute(tokens))) return StatementKind::kExecute;
-  if (is_among(kCommandWords, word.text)) return StatementKind::kCommand;
+  if (std::ranges::contains(kCommandWords, word.text)) return StatementKind::kCommand;
   // The engine executes SHOW SOURCES; the session executes SHOW timezone.
   constexpr std::string_view kObjects[] = {"create",       "sources", "tables",     "sinks",      "views",
                                            "materialized", "alerts",  "indexes",    "statistics", "connectors",
                                            "dashboards",   "jobs",    "watermarks", "waiting",    "functions",
                                            "warnings",     "schemas", "roles",      "grants",     "endpoints"};
-  return word.is_word("show") && !is_among(kObjects, tokens[1].text) ? StatementKind::kCommand : StatementKind::kOther;
+  return word.is_word("show") && !std::ranges::contains(kObjects, tokens[1].text) ? StatementKind::kCommand
+                                                                                  : StatementKind::kOther;
 }
 
 // Enough tokens for kind_of(). Tokenizes only the start of the statement where that suffices.

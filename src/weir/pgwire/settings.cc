@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/sql/pg_catalog/setting_rules.h"
@@ -102,7 +101,7 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
     // Clients derive these from their locale, and adopt the value that the server reports back.
     const bool is_unsupported =
         !warning && (warning.error().sql_state() == SqlState::kFeatureNotSupported || display_name(name) == "TimeZone");
-    if (is_unsupported && is_among(kReported, display_name(name)))
+    if (is_unsupported && std::ranges::contains(kReported, display_name(name)))
       warning = fmt::format("{} \"{}\" is not supported: the session uses {}", name, value, find(name).value_or(""));
     if (!warning) return fail(warning.error());
     if (!warning->empty()) warnings.push_back(std::move(*warning));
@@ -116,7 +115,7 @@ Result<std::vector<std::string>> Settings::start(const SessionStart& start) {
 
 Result<std::string> Settings::set(std::string_view name, std::optional<std::string_view> value, Scope scope) {
   const std::string key = ascii_lower(name);
-  if (is_among(kTransactionModes, key)) scope = Scope::kLocal;
+  if (std::ranges::contains(kTransactionModes, key)) scope = Scope::kLocal;
   Values& layer = scope == Scope::kLocal ? local_ : session_;
   if (key.size() + value.value_or("").size() > kValueBytesMax || (layer.size() >= kValuesMax && !layer.contains(key))) {
     return fail(SqlState::kProgramLimitExceeded,
@@ -152,7 +151,7 @@ Result<std::string> Settings::set(std::string_view name, std::optional<std::stri
 
 void Settings::reset_all() {
   session_.clear();
-  std::erase_if(local_, [](const auto& setting) { return !is_among(kTransactionModes, setting.first); });
+  std::erase_if(local_, [](const auto& setting) { return !std::ranges::contains(kTransactionModes, setting.first); });
 }
 
 size_t Settings::bytes() const {
@@ -179,7 +178,7 @@ const std::string* Settings::stored(std::string_view lowercase_name) const {
 
 std::optional<std::string> Settings::find(std::string_view name) const {
   std::string key = ascii_lower(name);
-  if (is_among(kTransactionModes, key) && !local_.contains(key)) key.insert(0, "default_");
+  if (std::ranges::contains(kTransactionModes, key) && !local_.contains(key)) key.insert(0, "default_");
   const std::string* const value = stored(key);
   return value == nullptr ? std::nullopt : std::optional(*value);
 }

@@ -2,7 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/base/is_among.h"
+#include <algorithm>
+
 #include "weir/base/sql_state.h"
 
 namespace weir::pgwire {
@@ -87,8 +88,8 @@ TEST(PgSettings, values_are_honored_or_rejected) {
 // Property: reported names have PostgreSQL's spelling. Fails if pgjdbc receives "datestyle", which it does not recognize.
 TEST(PgSettings, reports_postgresql_spellings) {
   EXPECT_EQ(Settings::display_name("datestyle"), "DateStyle");
-  EXPECT_TRUE(is_among(Settings::reported(), "DateStyle"));
-  EXPECT_FALSE(is_among(Settings::reported(), "search_path"));
+  EXPECT_TRUE(std::ranges::contains(Settings::reported(), "DateStyle"));
+  EXPECT_FALSE(std::ranges::contains(Settings::reported(), "search_path"));
 }
 
 // Property: a timeout is read and displayed as PostgreSQL does; 0 disables it. Fails when an invalid value disables it, too.

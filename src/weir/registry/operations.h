@@ -1,10 +1,10 @@
 // The operations of the REST API. Each is a pure function from the state and a call to a response and the records to write.
 #pragma once
 
+#include <algorithm>
 #include <initializer_list>
 #include <string_view>
 
-#include "weir/base/is_among.h"
 #include "weir/registry/call.h"
 
 namespace weir::registry {
@@ -37,7 +37,9 @@ ApiResult<Reply> put_mode(const Subjects& subjects, const Call& call);
 ApiResult<Reply> delete_mode(const Subjects& subjects, const Call& call);
 
 // Helpers of the operations.
-inline bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) { return is_among(words, word); }
+inline bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) {
+  return std::ranges::contains(words, word);
+}
 VersionList without_deleted(VersionList versions);
 // Never empty. Errors: kSubjectNotFound.
 ApiResult<VersionList> find_subject(const Subjects& subjects, std::string_view subject, bool with_deleted);

@@ -1,5 +1,7 @@
 #include "weir/replication/followers.h"
 
+#include <algorithm>
+
 #include "weir/base/assert.h"
 
 namespace weir::replication {
@@ -22,7 +24,7 @@ bool Follower::is_caught_up(Offset log_end, MonoTime now, Duration lag_max) cons
 Followers::Followers(const metadata::Partition& state, BrokerId leader, MonoTime now) : leader_(leader) {
   apply(state);
   for (Follower& follower : followers_) {
-    if (contains_broker(state.isr, follower.id)) follower.last_caught_up = now;
+    if (std::ranges::contains(state.isr, follower.id)) follower.last_caught_up = now;
   }
 }
 

@@ -20,10 +20,6 @@
 
 namespace weir::replication {
 
-inline bool contains_broker(const std::vector<BrokerId>& brokers, BrokerId broker) {
-  return std::ranges::find(brokers, broker) != brokers.end();
-}
-
 // The brokers that may join an ISR, with their broker epochs: registered, not fenced and not shutting down.
 class EligibleBrokers {
  public:

@@ -41,13 +41,13 @@ IsrState::IsrState(const metadata::Partition& state, IsrMember leader)
       committed_(state.isr),
       target_size_(state.isr.size()) {
   WEIR_ASSERT(state.leader == leader.id, state.leader, leader.id);
-  WEIR_ASSERT(contains_broker(committed_, leader.id), leader.id);
+  WEIR_ASSERT(std::ranges::contains(committed_, leader.id), leader.id);
 }
 
 void IsrState::apply(const metadata::Partition& state) {
   WEIR_ASSERT(state.leader_epoch == leader_epoch_, state.leader_epoch, leader_epoch_);
   if (state.partition_epoch <= partition_epoch_) return;
-  WEIR_ASSERT(contains_broker(state.isr, leader_.id), leader_.id);
+  WEIR_ASSERT(std::ranges::contains(state.isr, leader_.id), leader_.id);
   partition_epoch_ = state.partition_epoch;
   replica_count_ = state.replicas.size();
   committed_ = state.isr;
@@ -72,7 +72,7 @@ std::vector<BrokerId> IsrState::isr_without_lagging_replicas(const LeaderView& v
 BrokerId IsrState::next_joining_replica(const LeaderView& view) const {
   BrokerId found = kNoBroker;
   for (const Follower& follower : view.followers.all()) {
-    if (contains_broker(committed_, follower.id) || !view.eligible.contains(follower.id, follower.epoch)) continue;
+    if (std::ranges::contains(committed_, follower.id) || !view.eligible.contains(follower.id, follower.epoch)) continue;
     if (follower.end < view.high_watermark || follower.end < view.epoch_start) continue;
     // A replica that missed a DeleteRecords request would serve the deleted records if it were elected.
     if (follower.start < view.log_start) continue;

@@ -16,6 +16,7 @@
 // - The committed ISR changes only through the metadata image, never through a response.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -77,7 +78,9 @@ class IsrState {
   void on_response(const IsrProposal& requested, ErrorCode error);
 
   const std::vector<BrokerId>& committed() const { return committed_; }
-  bool is_in_maximal_isr(BrokerId broker) const { return broker == joining_replica_ || contains_broker(committed_, broker); }
+  bool is_in_maximal_isr(BrokerId broker) const {
+    return broker == joining_replica_ || std::ranges::contains(committed_, broker);
+  }
   bool is_pending() const { return pending_.has_value(); }
   // Whether the leader must fsync immediately and count only its durable records. Uses the smaller of the committed and proposed
   // ISR.

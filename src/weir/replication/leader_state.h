@@ -10,6 +10,7 @@
 //   the request can no longer be processed.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -41,7 +42,7 @@ class LeaderState {
   // See Followers::on_fetch().
   Result<std::optional<storage::EpochEnd>> on_follower_fetch(const FollowerFetch& fetch);
 
-  bool is_in_isr(BrokerId broker) const { return contains_broker(isr_.committed(), broker); }
+  bool is_in_isr(BrokerId broker) const { return std::ranges::contains(isr_.committed(), broker); }
   // Whether only this replica's fsynced offsets count toward the high watermark.
   bool requires_sync() const { return isr_.requires_sync(rules_.flush_on_ack); }
   // Until the high watermark reaches this offset, it can be lower than one that the previous leader reported.

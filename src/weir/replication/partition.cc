@@ -43,7 +43,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   replica_count_ = state.replicas.size();
   adding_replica_count_ = state.adding_replicas.size();
   isr_size_ = state.isr.size();
-  is_in_isr_ = contains_broker(state.isr, self);
+  is_in_isr_ = std::ranges::contains(state.isr, self);
   const bool has_new_role = led_before != is_leader() || epoch_before != leader_epoch_;
   environment_.log.debug("{}-{}: leader {}, leader epoch {}, ISR {}, log end offset {}", name_.topic, name_.partition, leader_,
                          leader_epoch_, fmt::join(state.isr, ","), log_.written_end());

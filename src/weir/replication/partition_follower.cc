@@ -25,7 +25,7 @@ void Partition::update_initial_copy(const metadata::Partition& state, bool is_fi
     initial_copy_.finish();
     note_high_watermark();
   } else if (is_first_state &&
-             (log_.noted_high_watermark() <= log_.start_offset() || contains_broker(state.adding_replicas, self_))) {
+             (log_.noted_high_watermark() <= log_.start_offset() || std::ranges::contains(state.adding_replicas, self_))) {
     initial_copy_.begin();
   }
 }

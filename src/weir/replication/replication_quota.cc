@@ -61,7 +61,7 @@ double ReplicationQuota::bytes_per_second(MonoTime now) const {
 
 bool ReplicationQuota::should_throttle(const PartitionId& id, const metadata::Partition* state, BrokerId replica,
                                        MonoTime now) const {
-  if (!is_throttled(id) || (state != nullptr && contains_broker(state->isr, replica))) return false;
+  if (!is_throttled(id) || (state != nullptr && std::ranges::contains(state->isr, replica))) return false;
   return bytes_per_second(now) > static_cast<double>(rule_.bytes_per_second_max);
 }
 

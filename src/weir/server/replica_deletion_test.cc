@@ -1,4 +1,5 @@
 // Deleted records and keys stay deleted when replicas fail, return and are added. Runs on three simulated brokers.
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -162,8 +163,7 @@ TEST(ReplicaDeletion, an_initial_copy_comes_from_one_replica) {
       cluster.stop(added);
       cluster.start(added);
     }
-    ASSERT_TRUE(
-        cluster.world.run_until_true([&] { return replication::contains_broker(controller.partition(0).isr, added); }, 30s));
+    ASSERT_TRUE(cluster.world.run_until_true([&] { return std::ranges::contains(controller.partition(0).isr, added); }, 30s));
     EXPECT_EQ(records_of_deleted_key(cluster, added), 0);
     EXPECT_EQ(cluster.partition(added, 0)->log().noted_high_watermark(), cluster.partition(compacted, 0)->high_watermark());
   }

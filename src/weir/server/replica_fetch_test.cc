@@ -1,4 +1,6 @@
 // Replication between brokers over the simulated network, with faults.
+#include <algorithm>
+
 #include "weir/server/replica_cluster_test.h"
 
 namespace weir::server::testing {
@@ -38,8 +40,7 @@ TEST(ReplicaCluster, follows_reassignments) {
     cluster.world.run_for(1s);
     cluster.script.controller.assign(0, replicas);
     cluster.world.run_for(3s);
-    for (const BrokerId id : all)
-      EXPECT_EQ(static_cast<bool>(cluster.partition(id, 0)), replication::contains_broker(replicas, id));
+    for (const BrokerId id : all) EXPECT_EQ(static_cast<bool>(cluster.partition(id, 0)), std::ranges::contains(replicas, id));
   }
   cluster.produce();
   cluster.world.run_for(2s);

@@ -1,6 +1,7 @@
 // Test doubles for the metadata module: a scripted controller, and a MetadataService whose image the test sets.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -92,8 +93,8 @@ class ScriptedController {
     metadata::Partition& state = partitions_[index];
     state.replicas = std::move(replicas);
     state.directories.resize(state.replicas.size());
-    std::erase_if(state.isr, [&](BrokerId id) { return !replication::contains_broker(state.replicas, id); });
-    if (!replication::contains_broker(state.isr, state.leader)) elect(state, kNoBroker);
+    std::erase_if(state.isr, [&](BrokerId id) { return !std::ranges::contains(state.replicas, id); });
+    if (!std::ranges::contains(state.isr, state.leader)) elect(state, kNoBroker);
     commit();
   }
 

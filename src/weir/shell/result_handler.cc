@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/utf8.h"
 #include "weir/command/text_width.h"
 #include "weir/shell/statement_scan.h"
@@ -39,8 +38,8 @@ std::string place_of(std::string_view sql, size_t position) {
 }  // namespace
 
 ColumnKind kind_of(const Column& column) {
-  if (is_among(kNumberTypes, column.type)) return ColumnKind::kNumber;
-  if (is_among(kJsonTypes, column.type)) return ColumnKind::kJson;
+  if (std::ranges::contains(kNumberTypes, column.type)) return ColumnKind::kNumber;
+  if (std::ranges::contains(kJsonTypes, column.type)) return ColumnKind::kJson;
   return column.type == kBooleanType ? ColumnKind::kBoolean : ColumnKind::kText;
 }
 

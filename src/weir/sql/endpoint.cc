@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/sql/statement_rewrite.h"
 
 namespace weir::sql {
@@ -58,7 +57,7 @@ Result<void> check_endpoint_columns(const Catalog& before, const Catalog& after,
     const std::vector<std::string>& to = object->endpoint->positional_columns;
     for (size_t i = 0; i < std::min(from.size(), to.size()); ++i) {
       // Two names that the other version lacks are those of a renamed column.
-      if (from[i] == to[i] || (!is_among(to, from[i]) && !is_among(from, to[i]))) continue;
+      if (from[i] == to[i] || (!std::ranges::contains(to, from[i]) && !std::ranges::contains(from, to[i]))) continue;
       return fail(SqlState::kDependentObjectsStillExist,
                   fmt::format("endpoint \"{}\" would insert into column \"{}\" instead of \"{}\"; list the columns in its INSERT",
                               name, to[i], from[i]));

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/panel_kinds.h"
@@ -36,7 +35,7 @@ std::vector<std::string_view> listed_in_option(const PanelOptions& options, std:
 
 std::optional<ColumnRole> role_from_options(const columnar::Field& field, const PanelOptions& options) {
   for (const auto& [name, role] : kRoleOptions) {
-    if (is_among(listed_in_option(options, name), field.name))
+    if (std::ranges::contains(listed_in_option(options, name), field.name))
       return role == ColumnRole::kAxis && is_time_field(field) ? ColumnRole::kTime : role;
   }
   return std::nullopt;
@@ -77,7 +76,7 @@ class PanelDescriber {
     const bool has_axis = has(kTime) || has(kAxis);
     PanelDescription description;
     for (size_t i = 0; i < roles_.size(); ++i) {
-      const bool is_key = key != nullptr && is_among(*key, i);
+      const bool is_key = key != nullptr && std::ranges::contains(*key, i);
       const bool is_label = !is_measure(i) && !(has_axis && is_time_field(columns_.fields[i]));
       const bool is_series = !sets("series") && is_label && (!is_table || key == nullptr || is_key);
       description.push_back(
@@ -142,7 +141,7 @@ class PanelDescriber {
     if (all.size() < (has(kValue) ? 1U : 2U)) return;
     size_t axis = all[0];
     if (labels.empty() && kind.columns == PanelColumns::kNumber && !has(kSeries)) {
-      if (is_aggregate(axis) || is_among(keys_, Indexes())) return;  // a bar or a step for each column
+      if (is_aggregate(axis) || std::ranges::contains(keys_, Indexes())) return;  // a bar or a step for each column
       if (!has(kValue)) undecided_ = axis;
     }
     const bool is_only_value =
@@ -179,13 +178,13 @@ class PanelDescriber {
   void assign_table() {
     assign_values(unassigned(&PanelDescriber::is_measure));
     for (const size_t i : unassigned(&PanelDescriber::is_numeric)) {
-      if (is_among(listed_in_option(options_, "bars"), columns_.fields[i].name)) roles_[i] = kValue;
+      if (std::ranges::contains(listed_in_option(options_, "bars"), columns_.fields[i].name)) roles_[i] = kValue;
     }
     if (sets("thresholds")) assign_last_value(unassigned(&PanelDescriber::is_numeric));
     const Indexes* const key = find_key();
     for (const size_t i : unassigned(&PanelDescriber::is_any)) {
       if (!is_time_field(columns_.fields[i])) continue;
-      roles_[i] = !has(kTime) && (key != nullptr ? is_among(*key, i) : !is_aggregate(i)) ? kTime : kOther;
+      roles_[i] = !has(kTime) && (key != nullptr ? std::ranges::contains(*key, i) : !is_aggregate(i)) ? kTime : kOther;
     }
   }
 
@@ -255,11 +254,11 @@ std::string role_option_error(std::string_view name, const PanelOptions& options
     const columnar::Field& field = columns.fields[i];
     const bool is_numeric = columnar::is_number(field.type.kind);
     if (has_time && description[i].role == ColumnRole::kValue && !is_numeric) return "option time needs a numeric value";
-    if (!is_among(listed, field.name)) continue;
+    if (!std::ranges::contains(listed, field.name)) continue;
     if (std::ranges::count(columns.fields, field.name, &columnar::Field::name) > 1)
       return fmt::format("\"{}\" in option {} is ambiguous", field.name, name);
     for (const auto& [other, role] : kRoleOptions) {
-      if (other != name && is_among(listed_in_option(options, other), field.name))
+      if (other != name && std::ranges::contains(listed_in_option(options, other), field.name))
         return fmt::format("\"{}\" cannot be in both {} and {}", field.name, name, other);
     }
     const bool needs_number =

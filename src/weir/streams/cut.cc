@@ -6,7 +6,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
-#include "weir/base/is_among.h"
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
@@ -94,7 +93,7 @@ bool ColumnDigests::contains(const columnar::Field& column) const {
 }
 
 bool TableCut::is_complete(const columnar::Field& column) const {
-  return has_all_rows && (complete_columns.contains(column) || is_among(source_schema({})->fields, column));
+  return has_all_rows && (complete_columns.contains(column) || std::ranges::contains(source_schema({})->fields, column));
 }
 
 std::string cut_text(const Cut& cut) {

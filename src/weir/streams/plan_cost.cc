@@ -6,8 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/base/is_among.h"
-
 namespace weir::streams {
 namespace {
 
@@ -51,7 +49,7 @@ bool is_fast_expression(const ExpressionPtr& expression) {
   const std::span<const ExpressionPtr> operands = expression->operands();
   if (operands.empty()) return true;
   const bool is_arithmetic = is_machine_value(expression) && std::ranges::all_of(operands, is_machine_value);
-  return (is_arithmetic || is_among(kLinearFunctions, expression->function())) &&
+  return (is_arithmetic || std::ranges::contains(kLinearFunctions, expression->function())) &&
          std::ranges::all_of(operands, is_fast_expression);
 }
 

@@ -7,7 +7,6 @@
 
 #include "weir/admin/partitions.h"
 #include "weir/base/amounts.h"
-#include "weir/base/is_among.h"
 #include "weir/cli/any_command.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/codec/json_members.h"
@@ -126,7 +125,7 @@ Task<JobRemoval> plan_job_removal(command::ClientContext* context, BrokerId node
   if (!group) co_return JobRemoval{.warning = "the jobs are unknown: " + admin::reason_of(group.error())};
   const std::string member = std::to_string(node.value());
   const admin::SqlJobs jobs = admin::jobs_of_group(*group);
-  JobRemoval removal{.warning = jobs.warning, .is_member = is_up && is_among(group->placement.members, member)};
+  JobRemoval removal{.warning = jobs.warning, .is_member = is_up && std::ranges::contains(group->placement.members, member)};
   if (is_up && !removal.is_member)
     removal.warning =
         fmt::format("node {} runs no shared SQL jobs; objects that it has not imported into the catalog are lost", member);

@@ -5,7 +5,6 @@
 
 #include "weir/admin/partitions.h"
 #include "weir/base/amounts.h"
-#include "weir/base/is_among.h"
 #include "weir/cli/mirror/batch_reader.h"
 #include "weir/cli/mirror/log_comparison.h"
 #include "weir/cli/mirror/mirror.h"
@@ -189,7 +188,7 @@ class MirrorVerifier {
 Task<Result<void>> verify_mirror(ClientContext& context, MirrorVerifyArgs args) {
   WEIR_CO_TRY(admin::MirrorStatus status, co_await find_mirror(context, args.name));
   std::erase_if(status.topics, [&](const admin::MirrorTopicStatus& topic) {
-    return topic.phase == MirrorPhase::kPromoted || (!args.topics.empty() && !is_among(args.topics, topic.name));
+    return topic.phase == MirrorPhase::kPromoted || (!args.topics.empty() && !std::ranges::contains(args.topics, topic.name));
   });
   for (const std::string& name : args.topics) {
     if (std::ranges::count(status.topics, name, &admin::MirrorTopicStatus::name) == 0)

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
@@ -59,7 +58,7 @@ std::string_view sql_name(AggregateKind kind) {
 }
 
 bool is_aggregate(std::string_view name) {
-  return is_among(kAggregatesOfAnyType, name) || std::ranges::count(kAggregates, name, &AggregateRow::name) > 0;
+  return std::ranges::contains(kAggregatesOfAnyType, name) || std::ranges::count(kAggregates, name, &AggregateRow::name) > 0;
 }
 
 bool has_order(TypeKind kind) { return kind != kBoolean && kind != kJsonb && kind != kUuid && kind != kBytea; }

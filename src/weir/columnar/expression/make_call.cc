@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/work_scope.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/clock_literal.h"
@@ -67,7 +66,7 @@ void widen_mixed_real(std::string_view name, std::vector<TypeKind>& kinds) {
   constexpr std::string_view kOperators[] = {
       "+", "-", "*", "/", "=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"};
   if (kinds.size() != 2 || kinds[0] == kinds[1] || !is_number(kinds[0]) || !is_number(kinds[1])) return;
-  if (is_among(kOperators, name)) std::ranges::replace(kinds, TypeKind::kFloat4, TypeKind::kFloat8);
+  if (std::ranges::contains(kOperators, name)) std::ranges::replace(kinds, TypeKind::kFloat4, TypeKind::kFloat8);
 }
 
 // jsonb paths are passed as text ('{a,0}'), so a text array is cast to text. `jsonb - text[]` is renamed to distinguish it from
@@ -120,7 +119,7 @@ bool is_new_in_version_7(std::string_view name, const std::vector<ExpressionPtr>
                                          "jsonb_delete",     "jsonb_delete_path", "jsonb_exists",    "jsonb_exists_all",
                                          "jsonb_exists_any", "jsonb_insert"};
   if (name == "regexp_replace" && arguments.size() == 4) return !is_text(arguments[3]);
-  return is_among(kNames, name) || (name.starts_with("regexp_") && arguments.size() > 4);
+  return std::ranges::contains(kNames, name) || (name.starts_with("regexp_") && arguments.size() > 4);
 }
 
 // timezone(zone, time) is time AT TIME ZONE zone.

@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "weir/base/is_among.h"
 #include "weir/columnar/expression/expression.h"
 #include "weir/columnar/functions/pair_statistics.h"
 #include "weir/columnar/functions/regex_syntax.h"
@@ -30,12 +29,13 @@ inline bool may_have_wide_json_number(const ExpressionPtr& argument) {
 // The two definitions have different names, so that they never share state. Stored plans depend on this list.
 inline std::string revised_name(std::string_view name, std::span<const ExpressionPtr> arguments, const ZoneContext& context) {
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", "<=", ">", ">=", "@>", "<@", "&&"};
-  if (context.compares_json_by_value && is_among(kComparisons, name) && std::ranges::all_of(arguments, may_have_wide_json_number))
+  if (context.compares_json_by_value && std::ranges::contains(kComparisons, name) &&
+      std::ranges::all_of(arguments, may_have_wide_json_number))
     return std::string(name) + "_v2";
   if (!context.handles_edge_cases || arguments.empty()) return std::string(name);
   constexpr std::string_view kRevised[] = {"degrees", "parse_ident", "to_date"};
   const TypeKind first = arguments[0]->type().kind;
-  const bool is_revised = is_among(kRevised, name) || may_force_greediness(name, arguments) ||
+  const bool is_revised = std::ranges::contains(kRevised, name) || may_force_greediness(name, arguments) ||
                           find_pair_statistic(name) != nullptr || (name == "to_char" && !has_date(first)) ||
                           (name == "to_timestamp" && first == TypeKind::kText) ||
                           (name == "generate_series" && first == TypeKind::kNumeric);

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/codec/csv_date.h"
 #include "weir/columnar/time/calendar.h"
@@ -52,7 +51,7 @@ bool may_lack_zone(const ExpressionPtr& text) {
 void ZoneArgument::find(std::string_view name, Row& row) {
   name_ = name;
   converter_.reset();
-  if (!TimeZoneScope::current().has_zone_names && !is_among(kZoneNamesV4, ascii_lower(name))) {
+  if (!TimeZoneScope::current().has_zone_names && !std::ranges::contains(kZoneNamesV4, ascii_lower(name))) {
     return row.fail(
         SqlState::kFeatureNotSupported,
         fmt::format("time zone \"{}\" is not supported; use UTC or a fixed offset such as AT TIME ZONE INTERVAL '2 hours'",

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 
 namespace weir::connect::cdc {
@@ -77,7 +76,8 @@ std::vector<NumberedColumn> inherited_exclusions(const std::vector<NumberedColum
   std::vector<NumberedColumn> inherited;
   for (const NumberedColumn& column : table.stored_columns) {
     for (const NumberedColumn& former : before) {
-      if (is_among(before, NumberedColumn{former.number, column.name})) inherited.push_back({column.number, former.name});
+      if (std::ranges::contains(before, NumberedColumn{former.number, column.name}))
+        inherited.push_back({column.number, former.name});
     }
     const bool is_new =
         listed.declared != nullptr && std::ranges::count(listed.declared->columns, column.name, &SourceTable::Column::name) == 0;
@@ -127,7 +127,7 @@ Result<void> exclude_columns(const CaptureSettings& settings, const ListedTable&
   const std::vector<std::string> excluded = columns_listed_for(listed.relation, settings.excluded_columns);
   table.has_column_list = !included.empty() || !excluded.empty();
   const auto is_excluded = [&](const NumberedColumn& column) {
-    return is_among(excluded, column.name) || (!included.empty() && !is_among(included, column.name));
+    return std::ranges::contains(excluded, column.name) || (!included.empty() && !std::ranges::contains(included, column.name));
   };
   std::vector<NumberedColumn> known;
   if (progress != nullptr)
@@ -139,14 +139,15 @@ Result<void> exclude_columns(const CaptureSettings& settings, const ListedTable&
     // A column that was dropped may have been copied first, so a statement must confirm the list.
     const bool exists = find_column(table.stored_columns, column.number) != nullptr;
     if (exists || listed.is_running) names.push_back(column.name);
-    if (is_excluded(column) && !is_among(table.excluded, column)) table.excluded.push_back(column);
+    if (is_excluded(column) && !std::ranges::contains(table.excluded, column)) table.excluded.push_back(column);
   }
   if (included.empty() && !excluded.empty()) WEIR_CHECK(exclude_unconfirmed_columns(known, listed, table));
   for (const std::string& name : excluded) {
-    if (!is_among(names, name)) return unknown_listed_column("exclude_columns", {listed.relation, name});
+    if (!std::ranges::contains(names, name)) return unknown_listed_column("exclude_columns", {listed.relation, name});
   }
   for (const std::string& name : included) {
-    if (!listed.is_running && !is_among(names, name)) return unknown_listed_column("columns", {listed.relation, name});
+    if (!listed.is_running && !std::ranges::contains(names, name))
+      return unknown_listed_column("columns", {listed.relation, name});
     WEIR_CHECK(check_included_column(listed, table, name));
   }
   for (const NumberedColumn& column : known) {
@@ -171,7 +172,7 @@ Result<void> check_column_options(const CaptureSettings& settings, const std::ve
   }
   if (std::ranges::all_of(listed, [](const ListedTable& table) { return table.declared == nullptr; })) return {};
   for (size_t i = 0; i < tables.size(); ++i) {
-    if (listed[i].declared == nullptr && !tables[i].has_column_list && !is_among(settings.tables, listed[i].name))
+    if (listed[i].declared == nullptr && !tables[i].has_column_list && !std::ranges::contains(settings.tables, listed[i].name))
       WEIR_CHECK(reject_matched_copy(tables[i], tables));
   }
   return {};
@@ -181,7 +182,7 @@ std::vector<size_t> writable_columns(const std::vector<RelationColumn>& columns,
   std::vector<size_t> indexes;
   bool has_current_names = true;
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (is_among(table.generated_columns, columns[i].name)) continue;
+    if (std::ranges::contains(table.generated_columns, columns[i].name)) continue;
     has_current_names = has_current_names && indexes.size() < table.stored_columns.size() &&
                         table.stored_columns[indexes.size()].name == columns[i].name;
     indexes.push_back(i);
@@ -195,7 +196,7 @@ std::vector<size_t> writable_columns(const std::vector<RelationColumn>& columns,
 std::vector<NumberedColumn> exclusions_to_store(const CapturedTable& table) {
   std::vector<NumberedColumn> columns = table.excluded;
   for (const NumberedColumn& column : table.stored_columns) {
-    if (find_column(columns, column.number) != nullptr && !is_among(columns, column)) columns.push_back(column);
+    if (find_column(columns, column.number) != nullptr && !std::ranges::contains(columns, column)) columns.push_back(column);
   }
   return columns;
 }

@@ -9,7 +9,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
-#include "weir/base/is_among.h"
 #include "weir/connect/cdc/row_counts.h"
 
 namespace weir::connect::cdc {
@@ -51,9 +50,9 @@ void observe_columns(const CapturedTable& table, const DefinitionSummary& before
   const bool may_alter_values = has_other_columns || table.file != before.file;
   for (size_t field = 0; field < table.columns.size(); ++field) {
     const ColumnVersion& column = table.columns[field];
-    const bool is_altered = may_alter_values && !is_among(before.xmins, column.xmin);
-    const bool is_new = column.number > before.last_column || is_among(before.omitted_columns, column.number);
-    if (is_altered || is_new || column.is_text_column != is_among(before.text_columns, column.number)) {
+    const bool is_altered = may_alter_values && !std::ranges::contains(before.xmins, column.xmin);
+    const bool is_new = column.number > before.last_column || std::ranges::contains(before.omitted_columns, column.number);
+    if (is_altered || is_new || column.is_text_column != std::ranges::contains(before.text_columns, column.number)) {
       mark_outdated(table, field, progress);
       progress.fingerprint = 0;
     }
@@ -74,7 +73,7 @@ DefinitionSummary summarize_definition(const CapturedTable& table) {
   }
   for (const ColumnVersion& column : table.columns) {
     summary.last_column = column.number;
-    if (!is_among(summary.xmins, column.xmin)) summary.xmins.push_back(column.xmin);
+    if (!std::ranges::contains(summary.xmins, column.xmin)) summary.xmins.push_back(column.xmin);
     if (column.is_text_column) summary.text_columns.push_back(column.number);
   }
   return summary;
@@ -99,9 +98,9 @@ bool is_readable_as(const columnar::Type& written, const columnar::Type& declare
 }
 
 void mark_outdated(const CapturedTable& table, size_t field, TableProgress& progress) {
-  if (is_among(table.format.key, field)) progress.has_outdated_rows = true;
+  if (std::ranges::contains(table.format.key, field)) progress.has_outdated_rows = true;
   const int64_t number = table.columns[field].number;
-  if (!is_among(progress.outdated_columns, number)) progress.outdated_columns.push_back(number);
+  if (!std::ranges::contains(progress.outdated_columns, number)) progress.outdated_columns.push_back(number);
 }
 
 void observe_definition(const CapturedTable& table, bool added_empty_partitions, TableProgress& progress) {
@@ -148,7 +147,7 @@ streams::ColumnDigests complete_columns(const CapturedTable& table, const Source
                                         const std::vector<int64_t>& outdated) {
   streams::ColumnDigests digests;
   for (size_t i = 0; i < table.columns.size(); ++i) {
-    if (is_among(outdated, table.columns[i].number)) continue;
+    if (std::ranges::contains(outdated, table.columns[i].number)) continue;
     const RowFormat::Field& field = table.format.fields[i];
     digests.add({field.column.name, field.type.type});
     const auto declared = std::ranges::find(relation.columns, field.column.name, &SourceTable::Column::name);

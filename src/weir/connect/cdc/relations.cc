@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/connect/cdc/column_lists.h"
 #include "weir/connect/cdc/completeness.h"
@@ -35,11 +34,11 @@ Result<std::vector<SourceTable>> relations_of(const CaptureSettings& settings, c
     } else if (listed[i].declared != nullptr && !table.has_invalid_column_list) {
       relations.push_back(*listed[i].declared);
     } else {
-      return fail(
-          table.stop->sql_state(),
-          fmt::format("cannot capture table {}{}: {}", table.name.text(),
-                      is_among(settings.tables, table.name) ? "" : ", which matches a pattern and is not in exclude_tables",
-                      table.stop->message()));
+      return fail(table.stop->sql_state(), fmt::format("cannot capture table {}{}: {}", table.name.text(),
+                                                       std::ranges::contains(settings.tables, table.name)
+                                                           ? ""
+                                                           : ", which matches a pattern and is not in exclude_tables",
+                                                       table.stop->message()));
     }
   }
   WEIR_CHECK(check_column_options(settings, listed, tables));
@@ -79,7 +78,7 @@ Result<std::vector<std::string>> compare_with_relation(const CaptureSettings& se
       warn(column.name, "is new; to query it, " + refresh);
   }
   for (const std::string& column : table.generated_columns) {
-    if (!is_among(settings.excluded_columns, postgres::TableName{relation.name, column}))
+    if (!std::ranges::contains(settings.excluded_columns, postgres::TableName{relation.name, column}))
       warn(column, "is generated and is not captured; compute it in a view");
   }
   return warnings;

@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 
 namespace weir::connect::cdc {
@@ -64,8 +63,9 @@ Result<void> read_capture_settings(Options& options, const std::string& schema, 
     WEIR_TRY(settings.excluded_tables, read_table_patterns(options, "exclude_tables", schema, settings.folds_names));
   }
   for (const postgres::TableName& name : names) {
-    if (is_among(settings.tables, name)) return options.invalid("tables", fmt::format("table {} is listed twice", name.text()));
-    if (is_among(settings.excluded_tables, name))
+    if (std::ranges::contains(settings.tables, name))
+      return options.invalid("tables", fmt::format("table {} is listed twice", name.text()));
+    if (std::ranges::contains(settings.excluded_tables, name))
       return options.invalid("exclude_tables", "an entry is also in the option tables");
     (name.text().contains(kWildcard) ? settings.table_patterns : settings.tables).push_back(name);
   }

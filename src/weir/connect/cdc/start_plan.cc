@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "weir/base/is_among.h"
-
 namespace weir::connect::cdc {
 namespace {
 
@@ -46,7 +44,7 @@ std::vector<TableProgress> progress_of_tables(const std::vector<ListedTable>& li
   std::vector<TableProgress> tables;
   for (const ListedTable& table : listed) {
     // The topic can remain from a time when the table was captured, or come from a recovery.
-    const bool has_older_rows = !start.position.empty() || !is_among(start.empty_tables, tables.size());
+    const bool has_older_rows = !start.position.empty() || !std::ranges::contains(start.empty_tables, tables.size());
     tables.push_back({.name = table.name.quoted(), .has_older_rows = has_older_rows});
     TableProgress& progress = tables.back();
     const auto found = std::ranges::find(stored.tables, progress.name, &TableProgress::name);
@@ -60,7 +58,7 @@ std::vector<TableProgress> progress_of_tables(const std::vector<ListedTable>& li
   }
   for (const size_t table : start.lost_tables) {
     tables[table].lacks_rows = true;
-    if (is_among(start.empty_tables, table)) tables[table].key_format.clear();
+    if (std::ranges::contains(start.empty_tables, table)) tables[table].key_format.clear();
   }
   for (const size_t table : start.empty_tables) tables[table].is_first_snapshot |= tables[table].generation == 0;
   return tables;

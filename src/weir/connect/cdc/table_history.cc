@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/connect/cdc/row_counts.h"
@@ -54,7 +53,8 @@ void TableHistory::observe_progress(const CapturedTable& table, const TableProgr
   undated.until_us = std::max(undated.until_us, time_us);
   if (table.is_keyless && !table.stop) undated.columns.emplace(kRowIdColumn);
   for (size_t field = 0; field < table.columns.size(); ++field) {
-    if ((affects_rows && is_among(table.format.key, field)) || is_among(progress.outdated_columns, table.columns[field].number))
+    if ((affects_rows && std::ranges::contains(table.format.key, field)) ||
+        std::ranges::contains(progress.outdated_columns, table.columns[field].number))
       undated.columns.insert(table.format.fields[field].column.name);
   }
 }

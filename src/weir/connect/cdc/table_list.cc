@@ -6,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 

@@ -8,7 +8,6 @@
 #include "weir/admin/findings.h"
 #include "weir/admin/partitions.h"
 #include "weir/auth/digest.h"
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
@@ -40,8 +39,8 @@ void add_finding_warning(ObjectFinding& finding, const engine::Warning& warning)
     finding.acknowledged_at = warning.acknowledgement->time_us / 1000;
     finding.acknowledged_by = http::sanitize_utf8(warning.acknowledgement->user);
   }
-  if (!is_among(finding.objects, warning.object)) finding.objects.push_back(warning.object);
-  if (!is_among(finding.warning_ids, warning.id)) finding.warning_ids.push_back(warning.id);
+  if (!std::ranges::contains(finding.objects, warning.object)) finding.objects.push_back(warning.object);
+  if (!std::ranges::contains(finding.warning_ids, warning.id)) finding.warning_ids.push_back(warning.id);
   finding.warnings.push_back(warning.details);
 }
 

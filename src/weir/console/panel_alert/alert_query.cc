@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/panel_alert/bound_query.h"
@@ -33,13 +32,13 @@ std::unexpected<Error> problem(std::string text) { return fail(ErrorCode::kInval
 
 Names merged(Names names, const Names& more) {
   for (const std::string& name : more) {
-    if (!is_among(names, name)) names.push_back(name);
+    if (!std::ranges::contains(names, name)) names.push_back(name);
   }
   return names;
 }
 
 std::string unused_name(std::string name, const Names& taken) {
-  while (is_among(taken, name)) name += '_';
+  while (std::ranges::contains(taken, name)) name += '_';
   return name;
 }
 
@@ -154,7 +153,7 @@ class Writer {
 
   Result<AlertQuery> threshold() {
     const ComparedPoint point = request_.point.value_or(points().front());
-    if (!is_among(points(), point)) return problem("The panel does not have such points.");
+    if (!std::ranges::contains(points(), point)) return problem("The panel does not have such points.");
     if (compared_.empty()) return problem("Select a column.");
     if (request_.null_minutes < 0) return problem("Enter a positive number of minutes.");
     const WatchedColumn value = single_value();
@@ -208,7 +207,9 @@ class Writer {
   bool is_lower_limit() const { return request_.comparison == Comparison::kBelow || request_.comparison == Comparison::kAtMost; }
   bool has_time() const { return !time_.name.empty(); }
   // The records of a batch often have the same time, and some have none.
-  bool orders_by_offset() const { return panel_.is_relation && !request_.is_absence && is_among(names_, kOffsetColumn); }
+  bool orders_by_offset() const {
+    return panel_.is_relation && !request_.is_absence && std::ranges::contains(names_, kOffsetColumn);
+  }
   std::string newest_first() const { return time_.order + (orders_by_offset() ? fmt::format(", {} DESC", kOffsetColumn) : ""); }
   bool has_range() const { return hides_old_rows() && request_.last_ms > 0; }
   Names times() const { return has_time() ? Names{time_.name} : Names(); }
@@ -320,7 +321,8 @@ class Writer {
       order = priority + ", " + order;
     }
     add("latest_points", first_rows(names_, last_, series_, order));
-    if (orders_by_offset() && value != kOffsetColumn && !is_among(key(), kOffsetColumn)) std::erase(names_, kOffsetColumn);
+    if (orders_by_offset() && value != kOffsetColumn && !std::ranges::contains(key(), kOffsetColumn))
+      std::erase(names_, kOffsetColumn);
   }
 
   // `missing` is the result of series_without_values(), or empty.
@@ -328,8 +330,9 @@ class Writer {
     Names cells = has_series() ? Names() : Names{title()};
     Names nulls = cells;
     for (const std::string& name : merged(series_, names_)) {
-      cells.push_back(is_among(padded_, name) ? fmt::format("trim_scale({0}) AS {0}", print_name(name)) : print_name(name));
-      nulls.push_back(name == time_.name || is_among(series_, name) ? cells.back() : "NULL");
+      cells.push_back(std::ranges::contains(padded_, name) ? fmt::format("trim_scale({0}) AS {0}", print_name(name))
+                                                           : print_name(name));
+      nulls.push_back(name == time_.name || std::ranges::contains(series_, name) ? cells.back() : "NULL");
     }
     const std::string from = fmt::format("FROM {} WHERE {}", last_, condition);
     if (missing.empty()) return {fmt::format("SELECT {} {}", list({}, cells), from), key()};

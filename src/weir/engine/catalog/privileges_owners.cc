@@ -1,9 +1,9 @@
 // The part of Privileges that decides who owns an object.
+#include <algorithm>
 #include <utility>
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/privileges.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -33,8 +33,9 @@ Task<Names> Privileges::identities_of(const auth::Caller* caller) {
 Task<Result<Owner>> Privileges::author_of(const auth::Caller* caller, std::string role) {
   const std::shared_ptr<const sql::RoleFacts> roles = co_await roles_of(caller);
   if (roles != nullptr && role != "none" && role != caller->principal.name) {
-    if (!is_among(roles->all, role)) co_return fail(SqlState::kUndefinedObject, fmt::format("role \"{}\" does not exist", role));
-    bool may = !is_restricted(*caller) || is_among(roles->own, role);
+    if (!std::ranges::contains(roles->all, role))
+      co_return fail(SqlState::kUndefinedObject, fmt::format("role \"{}\" does not exist", role));
+    bool may = !is_restricted(*caller) || std::ranges::contains(roles->own, role);
     if (!may) may = co_await context_.options.authorizer->may_alter_cluster(*caller);
     if (may) co_return role_as_owner(role);
     co_return fail(ErrorCode::kTopicAuthorizationFailed, fmt::format("permission denied to set role \"{}\"", role));
@@ -90,7 +91,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
   WEIR_CO_TRY(const Owner user, co_await author_of(caller, "none"));
   const std::shared_ptr<const sql::RoleFacts> roles = co_await roles_of(caller);
   const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->principal.name);
-  const bool is_about_others = (!is_to_caller && !is_among(roles->own, change->to)) || !change->from.empty();
+  const bool is_about_others = (!is_to_caller && !std::ranges::contains(roles->own, change->to)) || !change->from.empty();
   if (is_about_others && is_restricted(*caller)) {
     const bool may = co_await context_.options.authorizer->may_alter_cluster(*caller);
     if (!may) {
@@ -110,7 +111,7 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
     found.old_owners.push_back(std::move(old_owner));
   }
   if (is_to_caller) co_return found;
-  if (is_among(roles->all, change->to)) {
+  if (std::ranges::contains(roles->all, change->to)) {
     found.owner = role_as_owner(change->to);
     co_return found;
   }

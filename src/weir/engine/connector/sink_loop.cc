@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/loopback.h"
 #include "weir/base/text.h"
 #include "weir/connect/postgres_server.h"
@@ -31,7 +30,7 @@ bool captures_database(const sql::ObjectPtr& source, const postgres::ServerAddre
   const Result<connect::PostgresServer> server = connect::read_postgres_server(options);
   return server && server->address.database == target.database &&
          std::ranges::any_of(comparable_hosts(server->address),
-                             [&](const runtime::Endpoint& at) { return is_among(comparable_hosts(target), at); });
+                             [&](const runtime::Endpoint& at) { return std::ranges::contains(comparable_hosts(target), at); });
 }
 
 }  // namespace
@@ -52,7 +51,7 @@ std::string sink_loop_warning(const Objects& objects, std::string_view name) {
     for (const postgres::TableName& table : *tables) {
       if (object->topic != connect::topic_name_of(object->parent + "." + table.text()) ||
           !captures_database(objects.catalog.find(object->parent), server->address) ||
-          !is_among(objects.catalog.dependents(relation), sink->name))
+          !std::ranges::contains(objects.catalog.dependents(relation), sink->name))
         continue;
       return fmt::format(
           "it writes table {}, which it also reads through source \"{}\", so it can overwrite or remove its own input in an "

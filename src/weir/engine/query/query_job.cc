@@ -4,7 +4,6 @@
 #include <atomic>
 #include <utility>
 
-#include "weir/base/is_among.h"
 #include "weir/base/work_scope.h"
 #include "weir/engine/map_steps.h"
 #include "weir/engine/query_error.h"
@@ -110,7 +109,7 @@ QueryJob::QueryJob(EngineContext& context, Definition definition, Callback<> on_
   auto query = std::make_unique<Query>(*this, definition);
   query_ = query.get();
   dataflows.push_back(std::move(query));
-  while (is_among(query_->inputs(), name_)) name_ += '_';
+  while (std::ranges::contains(query_->inputs(), name_)) name_ += '_';
   const bool skips_history = !definition.statement.has_snapshot && is_stateless_plan(*definition.statement.plan);
   for (streams::SourceDefinition& source : definition.sources) {
     source.late_topic.clear();

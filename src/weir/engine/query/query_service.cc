@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/engine/complete_results.h"
 #include "weir/engine/map_steps.h"
 #include "weir/engine/query/query_results.h"
@@ -375,7 +374,7 @@ Task<void> QueryService::read_caches(QueryRun* query, const sql::SelectRows* sta
     query->warn_of_bad_records(table.bad_records, table.last_bad_record, table.issues);
   }
   computation.set_plan(with_cached_tables(computation.plan(), names));
-  std::erase_if(*sources, [&](const streams::SourceDefinition& source) { return is_among(names, source.name); });
+  std::erase_if(*sources, [&](const streams::SourceDefinition& source) { return std::ranges::contains(names, source.name); });
   // UPDATE and DELETE hold the lock of their table, and usually read one row.
   if (ticket != 0 && has_cheap_steps(*computation.plan()) && !tables.front().rows->summary().is_spilled) control->skip_handoff();
 }
@@ -408,7 +407,7 @@ Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<strea
 Task<void> QueryService::enable_effects(const QueryRun* query, const PreparedQueries* queries) {
   Request& request = *queries->request;
   request.session.is_running = true;
-  if (!request.session.has_signal_call && !is_among(query->inputs(), "pg_catalog.pg_stat_activity")) co_return;
+  if (!request.session.has_signal_call && !std::ranges::contains(query->inputs(), "pg_catalog.pg_stat_activity")) co_return;
   request.session.is_superuser = true;
   if (privileges_.is_restricted(request.caller))
     request.session.is_superuser = co_await context_.options.authorizer->may_alter_cluster(request.caller);

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/alert/alert_dataflow.h"
-#include "weir/base/is_among.h"
 #include "weir/engine/catalog/privileges.h"
 #include "weir/engine/job/running_job.h"
 #include "weir/sql/dashboard.h"
@@ -56,7 +55,7 @@ void set_related_panels(const sql::Catalog& catalog, const sql::Dashboard& dashb
   }
   for (size_t index = 0; index < dashboard.panels.size(); ++index) {
     const sql::Dashboard::Panel& panel = dashboard.panels[index];
-    if (!panel.query || !is_among(sql::find_panel_kind(panel.kind)->options, std::string_view("alert"))) continue;
+    if (!panel.query || !std::ranges::contains(sql::find_panel_kind(panel.kind)->options, std::string_view("alert"))) continue;
     const auto named = std::ranges::find(panel.options, "alert", &sql::Dashboard::Options::value_type::first);
     const QueryAncestry of_panel(catalog, dashboard.queries[*panel.query].reads);
     for (size_t i = 0; i < alerts.size(); ++i) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "weir/base/is_among.h"
 #include "weir/metadata/controller/partition_change.h"
 
 namespace weir::metadata {
@@ -61,8 +60,8 @@ void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason,
   if (reason == RemovalReason::kUncleanRestart && !leaves_single) bump_single_replica_epochs(draft, broker);
   change_where(draft, broker, kNoBroker, [&](Uuid topic, const Partition& partition) -> std::optional<PartitionUpdate> {
     const bool unclean = reason == RemovalReason::kUncleanRestart && elr_enabled && !intact_topics.contains(topic);
-    const bool counts = partition.leader == broker || is_among(partition.isr, broker);
-    if (!counts && !(unclean && is_among(partition.elr, broker))) return std::nullopt;
+    const bool counts = partition.leader == broker || std::ranges::contains(partition.isr, broker);
+    if (!counts && !(unclean && std::ranges::contains(partition.elr, broker))) return std::nullopt;
     if (partition.replicas.size() == 1 && !leaves_single) return std::nullopt;
     PartitionUpdate update = isr_without(partition, broker);
     if (unclean) update.unclean_restart = broker;
@@ -75,7 +74,7 @@ void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uu
     const auto at = std::ranges::find(partition.replicas, broker);
     if (at == partition.replicas.end()) return std::nullopt;
     const Uuid directory = partition.directories.at(static_cast<size_t>(at - partition.replicas.begin()));
-    if (!is_among(directories, directory)) return std::nullopt;
+    if (!std::ranges::contains(directories, directory)) return std::nullopt;
     return isr_without(partition, broker);
   });
 }
@@ -88,7 +87,7 @@ void remove_full_replicas(Draft& draft, BrokerId broker, const MetadataImage* ch
     if (has_same_rules && checked->topic(id) == topic.get()) continue;
     std::optional<PartitionRules> known;
     for (const auto& [index, partition] : topic->partitions) {
-      if (partition->isr.size() < 2 || !is_among(partition->isr, broker)) continue;
+      if (partition->isr.size() < 2 || !std::ranges::contains(partition->isr, broker)) continue;
       const PartitionRules& rules = known ? *known : known.emplace(partition_rules(draft.context(), *topic));
       const auto has_space = [&](BrokerId other) {
         return !rules.is_full(*partition, other) && rules.is_acceptable_leader(*partition, other);
@@ -119,7 +118,7 @@ void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker) {
 
 void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
   change_where(draft, kNoBroker, unfencing, [&](Uuid /*topic*/, const Partition& partition) -> std::optional<PartitionUpdate> {
-    if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_among(partition.replicas, unfencing)))
+    if (partition.leader != kNoBroker || (unfencing != kNoBroker && !std::ranges::contains(partition.replicas, unfencing)))
       return std::nullopt;
     return PartitionUpdate();
   });

@@ -11,13 +11,12 @@ namespace {
 
 using Brokers = std::vector<BrokerId>;
 
-bool has(const Brokers& brokers, BrokerId id) { return std::ranges::find(brokers, id) != brokers.end(); }
 bool has_all(const Brokers& brokers, const Brokers& wanted) {
-  return std::ranges::all_of(wanted, [&](BrokerId id) { return has(brokers, id); });
+  return std::ranges::all_of(wanted, [&](BrokerId id) { return std::ranges::contains(brokers, id); });
 }
 Brokers without(const Brokers& brokers, const Brokers& gone) {
   Brokers left;
-  std::ranges::copy_if(brokers, std::back_inserter(left), [&](BrokerId id) { return !has(gone, id); });
+  std::ranges::copy_if(brokers, std::back_inserter(left), [&](BrokerId id) { return !std::ranges::contains(gone, id); });
   return left;
 }
 
@@ -75,13 +74,13 @@ class NextState {
     const bool counts = elr_enabled_ || now_.isr.empty();
     if (!counts || enough_in_sync()) return;
     for (const BrokerId id : next_.replicas) {
-      if (is_complete_now(id) && !has(next_.isr, id) && id != update_.unclean_restart) next_.elr.push_back(id);
+      if (is_complete_now(id) && !std::ranges::contains(next_.isr, id) && id != update_.unclean_restart) next_.elr.push_back(id);
     }
   }
 
-  bool is_complete_now(BrokerId id) const { return has(now_.isr, id) || has(now_.elr, id); }
+  bool is_complete_now(BrokerId id) const { return std::ranges::contains(now_.isr, id) || std::ranges::contains(now_.elr, id); }
   // Whether the replica has every committed record.
-  bool is_complete(BrokerId id) const { return has(next_.isr.empty() ? next_.elr : next_.isr, id); }
+  bool is_complete(BrokerId id) const { return std::ranges::contains(next_.isr.empty() ? next_.elr : next_.isr, id); }
   bool is_acceptable_leader(BrokerId id) const { return id != update_.unclean_restart && rules_.is_acceptable_leader(now_, id); }
 
   BrokerId complete_leader() const {
@@ -97,7 +96,7 @@ class NextState {
   BrokerId incomplete_leader() const {
     if (next_.isr.empty() && next_.elr.empty() && now_.last_known_elr.size() == 1) {
       const BrokerId last = now_.last_known_elr.front();
-      if (has(next_.replicas, last) && is_acceptable_leader(last)) return last;
+      if (std::ranges::contains(next_.replicas, last) && is_acceptable_leader(last)) return last;
     }
     if (!rules_.unclean_election && update_.election != Election::kUnclean) return kNoBroker;
     const auto found = std::ranges::find_if(next_.replicas, [&](BrokerId id) { return is_acceptable_leader(id); });
@@ -127,9 +126,9 @@ class NextState {
       return;
     }
     if (!elr_enabled_) return;
-    std::erase_if(next_.last_known_elr, [&](BrokerId id) { return !has(next_.replicas, id); });
+    std::erase_if(next_.last_known_elr, [&](BrokerId id) { return !std::ranges::contains(next_.replicas, id); });
     const bool none_known = next_.isr.empty() && next_.elr.empty() && next_.last_known_elr.empty();
-    if (has(next_.replicas, now_.leader)) {
+    if (std::ranges::contains(next_.replicas, now_.leader)) {
       next_.last_known_elr = {now_.leader};
     } else if (none_known && is_complete_now(update_.unclean_restart)) {
       next_.last_known_elr = {update_.unclean_restart};

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/codec/csv_number.h"
@@ -150,7 +149,7 @@ Result<void> SpreadsheetCsv::normalize(size_t column, CopyField& field) {
   const TypeKind kind = columns_.fields[column].type.kind;
   if (field.is_null || kind == TypeKind::kText || kind == TypeKind::kJsonb || kind == TypeKind::kBytea) return {};
   constexpr std::string_view kMissing[] = {"", "NULL", "null", "NA", "N/A", "n/a", "#N/A", "\\N"};
-  field.is_null = !options_.has_null && is_among(kMissing, trim(field.text));
+  field.is_null = !options_.has_null && std::ranges::contains(kMissing, trim(field.text));
   if (field.is_null || !columnar::is_number(kind) || field.text.find_first_not_of("0123456789") == std::string::npos) return {};
   WEIR_CHECK(normalize_number(field));
   const size_t point = field.text.find('.');

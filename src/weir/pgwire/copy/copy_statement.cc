@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/pgwire/positions.h"
 #include "weir/pgwire/token_reader.h"
@@ -58,7 +57,8 @@ Result<WrittenOptions::value_type> parse_keyword_option(TokenReader& tokens) {
     return Option(std::move(name), std::move(columns));
   }
   constexpr std::string_view kBooleans[] = {"true", "false", "on", "off"};
-  if (tokens.peek().is_word("freeze") || (tokens.peek().is_word("header") && !is_among(kBooleans, tokens.peek(1).text)))
+  if (tokens.peek().is_word("freeze") ||
+      (tokens.peek().is_word("header") && !std::ranges::contains(kBooleans, tokens.peek(1).text)))
     return Option(tokens.take().text, {});
   return parse_listed_option(tokens);
 }
@@ -128,8 +128,9 @@ std::string copy_conflict(const CopyOptions& options, const WrittenOptions& writ
   constexpr std::string_view kCsvOnly[] = {"quote", "escape", "force_quote", "force_not_null", "force_null", "decimal"};
   constexpr std::string_view kInputOnly[] = {"force_not_null", "force_null", "decimal", "date_order"};
   for (const auto& [name, values] : written) {
-    if (is_among(kCsvOnly, name) && !options.is_csv()) return fmt::format("COPY {} available only in CSV mode", name);
-    if (is_from ? name == "force_quote" : is_among(kInputOnly, name))
+    if (std::ranges::contains(kCsvOnly, name) && !options.is_csv())
+      return fmt::format("COPY {} available only in CSV mode", name);
+    if (is_from ? name == "force_quote" : std::ranges::contains(kInputOnly, name))
       return fmt::format("COPY {} only available using COPY {}", name, is_from ? "TO" : "FROM");
   }
   const bool has_header = options.header != CopyOptions::Header::kNone;

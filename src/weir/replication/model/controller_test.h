@@ -41,7 +41,7 @@ class ModelController {
   }
 
   const ModelImage& image() const { return image_; }
-  bool is_in_isr(BrokerId broker) const { return contains_broker(image_.partition.isr, broker); }
+  bool is_in_isr(BrokerId broker) const { return std::ranges::contains(image_.partition.isr, broker); }
 
   // Handles missed heartbeats. The last ISR member stays in the ISR, because no other replica has all committed records.
   void fence(BrokerId broker) {

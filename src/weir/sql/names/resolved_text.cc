@@ -8,7 +8,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/names/isolation.h"
@@ -131,7 +130,7 @@ class NameResolver {
     if (has_schema(name.text))
       return text_.error_at(name.at, SqlState::kDuplicateSchema, fmt::format("schema \"{}\" already exists", name.text),
                             "choose another name for the source");
-    const bool may_be_public = name.is_qualified || rules_.load || path_.empty() || is_among(path_, "");
+    const bool may_be_public = name.is_qualified || rules_.load || path_.empty() || std::ranges::contains(path_, "");
     if (name.schema().empty() && may_be_public) return {};
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "a source with a connector must be in the schema public",
                           fmt::format("name it public.{}", print_name(name.bare())));

@@ -1,6 +1,7 @@
 #include "weir/sql/names/search_path.h"
 
-#include "weir/base/is_among.h"
+#include <algorithm>
+
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/sql/schema_names.h"
@@ -29,10 +30,10 @@ std::vector<std::string> searched_schemas_of(const Catalog& catalog) {
   std::vector<std::string> schemas;
   for (std::string& schema : name_rules_of(catalog.session().get(), catalog.user()).path) {
     if (!catalog.has_schema(schema)) schema = ascii_lower(schema);  // the setting has lost its quotes
-    if ((schema == kPublicSchema || catalog.has_schema(schema)) && !is_among(schemas, schema))
+    if ((schema == kPublicSchema || catalog.has_schema(schema)) && !std::ranges::contains(schemas, schema))
       schemas.push_back(std::move(schema));
   }
-  if (!is_among(schemas, kPublicSchema)) schemas.emplace_back(kPublicSchema);
+  if (!std::ranges::contains(schemas, kPublicSchema)) schemas.emplace_back(kPublicSchema);
   return schemas;
 }
 

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "weir/base/is_among.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/statement_options.h"
 #include "weir/streams/source_traits.h"
@@ -18,7 +17,7 @@ void split_connector_options(const streams::SourceTraits& traits, CreateConnecto
   const Span at = source.options_at;
   for (Option& option : std::exchange(source.options, {})) {
     const std::string& name = option.name.text;
-    const bool is_of_connector = name == "connector" || is_among(traits.options, name);
+    const bool is_of_connector = name == "connector" || std::ranges::contains(traits.options, name);
     if (is_of_connector || (traits.reads_lines && name == "format")) statement.options.push_back(option);
     if (!is_of_connector) source.options.push_back(std::move(option));
   }

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/work_scope.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/precedence.h"
@@ -115,7 +114,8 @@ bool is_plain_condition(const Expr& expr) {
   constexpr std::string_view kComparisons[] = {"=", "<>", "!=", "<", "<=", ">", ">="};
   constexpr Expr::Kind kPlainKinds[] = {kName, kNull, kBoolean, kNumber, kString, kAnd, kOr, kNot, kIs, kDistinct, kBetween, kIn};
   if (expr.kind == kCast) return expr.operands.front()->kind == kParameter || expr.operands.front()->kind == kString;
-  const bool is_plain = expr.kind == kInfix ? is_among(kComparisons, expr.words.front().text) : is_among(kPlainKinds, expr.kind);
+  const bool is_plain = expr.kind == kInfix ? std::ranges::contains(kComparisons, expr.words.front().text)
+                                            : std::ranges::contains(kPlainKinds, expr.kind);
   return is_plain && std::ranges::all_of(expr.operands, [](const ExprPtr& operand) { return is_plain_condition(*operand); });
 }
 
@@ -189,7 +189,7 @@ Level level_of(const Token& token, const Token& next) {
   if (token.text == "*" || token.text == "/" || token.text == "%") return kProductLevel;
   if (token.text == "^") return kPowerLevel;
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};
-  return is_among(kComparisons, token.text) ? kCompareLevel : kOperatorLevel;
+  return std::ranges::contains(kComparisons, token.text) ? kCompareLevel : kOperatorLevel;
 }
 
 ExprPtr make_expr(Expr::Kind kind, Span begin) {

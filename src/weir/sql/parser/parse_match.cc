@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/match_syntax.h"
@@ -22,7 +21,7 @@ void add_match_positions(Expr& expr) {
   if (Expr& star = *expr.operands[0]; expr.words[0].text == "count" && star.kind == Expr::Kind::kStar) {
     star.kind = Expr::Kind::kName;
     star.words.push_back(position);
-  } else if (is_among(kOrderedAggregates, expr.words[0].text) && expr.order.empty()) {
+  } else if (std::ranges::contains(kOrderedAggregates, expr.words[0].text) && expr.order.empty()) {
     expr.order.push_back({.value = make_word_expr(Expr::Kind::kName, position)});
   }
 }
@@ -60,7 +59,7 @@ class MatchParser {
   Result<ExprPtr> parse_value() {
     if ((in_.is_at("running") || in_.is_at("final")) && in_.peek(2).is_symbol("(")) {
       constexpr std::string_view kFunctions[] = {"first", "last", "count", "sum", "avg", "min", "max"};
-      if (is_among(kFunctions, in_.peek(1).text))
+      if (std::ranges::contains(kFunctions, in_.peek(1).text))
         return unsupported("RUNNING or FINAL", "remove it; DEFINE is always running, and MEASURES final");
     }
     WEIR_TRY(ExprPtr value, parse_expression(in_, state_));
@@ -152,7 +151,7 @@ class MatchParser {
     const std::string_view text = token.text;
     if (text.starts_with('{')) {
       WEIR_CHECK(parse_bounds(token, variable));
-    } else if (is_among(kSigns, text)) {
+    } else if (std::ranges::contains(kSigns, text)) {
       variable.least = text[0] == '+' ? 1 : 0;
       if (text[0] != '?') variable.most.reset();
     } else if (text == "??") {

@@ -1,10 +1,10 @@
 // Parses the names of objects, with their optional database and schema. Unqualified names are resolved by names/resolved_text.h.
+#include <algorithm>
 #include <string>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/schema_names.h"
 
@@ -102,7 +102,7 @@ Result<Identifier> parse_relation_name(TokenStream& in, ParseState& state, std::
   WEIR_CHECK(skip_database_name(in));
   WEIR_TRY(const Identifier word, in.expect_name(expected));
   if (!in.take_symbol(".")) {
-    if (!is_among(state.with_names, word.text)) note_name(in, word, role);
+    if (!std::ranges::contains(state.with_names, word.text)) note_name(in, word, role);
     return word;
   }
   const bool is_topic = word.text + "." == kTopicsSchema;

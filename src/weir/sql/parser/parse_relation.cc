@@ -1,10 +1,10 @@
 // Parses the FROM clause.
+#include <algorithm>
 #include <iterator>
 #include <optional>
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/columnar/keywords.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/match_syntax.h"
@@ -29,7 +29,8 @@ bool begins_subquery(std::span<const Token> tokens) {
     if (!tokens[at].is_symbol(")") || depth-- > leading) continue;
     --leading;
     const Token& next = tokens[at + 1];
-    if (next.kind == TokenKind::kQuotedName || (next.kind == TokenKind::kName && !is_among(kContinuations, next.text)))
+    if (next.kind == TokenKind::kQuotedName ||
+        (next.kind == TokenKind::kName && !std::ranges::contains(kContinuations, next.text)))
       return false;
   }
   return true;
@@ -119,7 +120,7 @@ bool is_at_as_of(const TokenStream& in) {
            first.is_symbol(":");
   constexpr std::string_view kExpressionWords[] = {"timestamp",         "cast",         "case",          "null",
                                                    "current_timestamp", "current_date", "localtimestamp"};
-  if (is_among(kExpressionWords, first.text)) return true;
+  if (std::ranges::contains(kExpressionWords, first.text)) return true;
   const columnar::KeywordCategory kind = columnar::keyword_category(first.text);
   const bool is_free = kind == columnar::KeywordCategory::kUnreserved || kind == columnar::KeywordCategory::kColumnName;
   return is_free && !columnar::begins_clause(first.text) && (second.kind == TokenKind::kString || second.is_symbol("("));

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "weir/base/is_among.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
 #include "weir/sql/optimizer/steps.h"
@@ -177,7 +176,7 @@ Result<void> convert_oid_arguments(const Catalog& catalog, std::string_view func
     WEIR_TRY(arguments[1], names_as_oids(catalog, arguments[1], arguments[1]->type().oid_alias));
   }
   constexpr std::string_view kPrinting[] = {"concat", "concat_ws", "format", "quote_literal"};
-  if (is_among(kPrinting, function) || (function == "||" && std::ranges::none_of(arguments, is_array))) {
+  if (std::ranges::contains(kPrinting, function) || (function == "||" && std::ranges::none_of(arguments, is_array))) {
     for (ExpressionPtr& argument : arguments) {
       WEIR_TRY(argument, oid_as_name(catalog, argument));
     }

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
@@ -111,7 +110,8 @@ Result<Found> type_is_visible(const CatalogCall& call) { return system_type(call
 Result<Found> function_is_visible(const CatalogCall& call) {
   const SystemFunction* const function = call.oids.function(call.number(0));
   if (function == nullptr) return Found();
-  return Found(function->object == nullptr || is_among(call.oids.search_path(), call.oids.schema_of(*function).name));
+  return Found(function->object == nullptr ||
+               std::ranges::contains(call.oids.search_path(), call.oids.schema_of(*function).name));
 }
 Result<Found> function_arguments(const CatalogCall& call) {
   const SystemFunction* const function = call.oids.function(call.number(0));
@@ -246,7 +246,8 @@ Result<Found> has_role(const CatalogCall& call) {
   WEIR_TRY(Found allowed, has_privilege(call));
   if (role <= kUserOid || (call.arguments.size() == 3 && call.number(0) == role)) return allowed;
   const bool is_own = call.arguments.size() == 2 || name_of_role(call.number(0)) == call.oids.user();
-  return Found(is_own && call.oids.role_facts() != nullptr && is_among(call.oids.role_facts()->own, name_of_role(role)));
+  return Found(is_own && call.oids.role_facts() != nullptr &&
+               std::ranges::contains(call.oids.role_facts()->own, name_of_role(role)));
 }
 
 constexpr Type kTextResult{TypeKind::kText}, kBigintResult{TypeKind::kBigint}, kIntegerResult{TypeKind::kInteger},

@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/split.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
@@ -38,7 +37,7 @@ struct Assignment {
     return reject(SqlState::kFeatureNotSupported, fmt::format("value \"{}\" of parameter \"{}\" is not supported", value, name),
                   std::move(hint));
   }
-  bool is_one_of(std::initializer_list<std::string_view> values) const { return is_among(values, lowercase); }
+  bool is_one_of(std::initializer_list<std::string_view> values) const { return std::ranges::contains(values, lowercase); }
 };
 
 struct DurationUnit {
@@ -132,11 +131,11 @@ Result<CheckedSetting> check_date_style(const Assignment& set) {
   bool was_day_first = set.current == kDayFirstDateStyle;
   std::optional<bool> is_day_first;
   for (const std::string_view item : list_items(set.lowercase, ", ")) {
-    if (is_among(kOthers, item)) return set.unsupported(hint);
+    if (std::ranges::contains(kOthers, item)) return set.unsupported(hint);
     if (item == "default") was_day_first = false;
     if (item == "default" || item == "iso") continue;
-    const bool has_day_first = is_among(kDayFirst, item);
-    if ((!has_day_first && !is_among(kMonthFirst, item)) || is_day_first == !has_day_first) return set.invalid(hint);
+    const bool has_day_first = std::ranges::contains(kDayFirst, item);
+    if ((!has_day_first && !std::ranges::contains(kMonthFirst, item)) || is_day_first == !has_day_first) return set.invalid(hint);
     is_day_first = has_day_first;
   }
   return CheckedSetting{std::string(is_day_first.value_or(was_day_first) ? kDayFirstDateStyle : "ISO, MDY")};
@@ -172,7 +171,7 @@ Result<CheckedSetting> check_message_level(const Assignment& set) {
 // Schemas that do not exist are skipped, as in PostgreSQL.
 Result<CheckedSetting> check_search_path(const Assignment& set) {
   const std::vector<std::string_view> schemas = list_items(set.lowercase, ",");
-  if (is_among(schemas, "topics") || is_among(schemas, "information_schema"))
+  if (std::ranges::contains(schemas, "topics") || std::ranges::contains(schemas, "information_schema"))
     return set.unsupported("The schemas topics and information_schema cannot be searched: qualify names, as in topics.NAME.");
   return CheckedSetting{std::string(set.value)};
 }
@@ -245,7 +244,7 @@ constexpr std::string_view kInertNames[] = {
 
 bool is_inert_setting(std::string_view name) {
   if (name.starts_with("default_tr")) return false;  // a misspelled default_transaction_read_only must not pass
-  return is_among(kInertNames, name) ||
+  return std::ranges::contains(kInertNames, name) ||
          std::ranges::any_of(kInertPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 

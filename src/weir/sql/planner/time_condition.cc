@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/sql/optimizer/steps.h"
 
 namespace weir::sql {
@@ -114,12 +113,12 @@ Result<void> bind_now_comparison(const Expr& left, const Expr& right, bool is_st
 bool is_now(const Expr& expr) {
   constexpr std::string_view kNames[] = {"now", "current_timestamp", "transaction_timestamp", "statement_timestamp",
                                          "clock_timestamp"};
-  return expr.kind == Expr::Kind::kCall && expr.operands.empty() && is_among(kNames, expr.words[0].text);
+  return expr.kind == Expr::Kind::kCall && expr.operands.empty() && std::ranges::contains(kNames, expr.words[0].text);
 }
 
 const Expr* find_current_time(const Expr& expr) {
   constexpr std::string_view kLocalNames[] = {"current_date", "localtimestamp", "localtime"};
-  if (is_now(expr) || (expr.kind == Expr::Kind::kCall && is_among(kLocalNames, expr.words[0].text))) return &expr;
+  if (is_now(expr) || (expr.kind == Expr::Kind::kCall && std::ranges::contains(kLocalNames, expr.words[0].text))) return &expr;
   for (const ExprPtr& operand : expr.operands) {
     if (const Expr* const found = find_current_time(*operand)) return found;
   }

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/streams/decode/debezium_json.h"
@@ -163,7 +162,7 @@ class TransactionCuts {
         if (run.end <= partition.end) continue;
         const auto passed = passed_.find(run.id);
         if (run.id != 0 && passed == passed_.end()) break;
-        if (run.id != 0 && is_among(passed->second, &partition))
+        if (run.id != 0 && std::ranges::contains(passed->second, &partition))
           is_repeating = run.id != partition.last.id || run.last_order < partition.last.last_order;
         else if (run.id != 0 && !passes_late_events)
           break;

@@ -3,7 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/base/is_among.h"
+#include <algorithm>
+
 #include "weir/base/text.h"
 #include "weir/tier/manifest.h"
 
@@ -11,14 +12,14 @@ namespace weir::tier {
 
 Task<Result<std::string>> find_cluster_id(s3::ObjectStore& store, std::string wanted) {
   WEIR_CO_TRY(const std::vector<std::string> names, co_await store.list("", wanted));
-  if (is_among(names, wanted)) co_return wanted;
+  if (std::ranges::contains(names, wanted)) co_return wanted;
   if (!wanted.empty()) co_return fail(ErrorCode::kNotFound, fmt::format("{} has no cluster {}", store.location(), wanted));
   std::vector<std::string> found;
   for (const std::string& name : names) {
     const Result<std::vector<std::string>> inside = co_await store.list(name + "/", "");
     // Other entries, such as lost+found, need not be readable directories.
     if (!inside && Uuid::parse(name)) co_return fail(inside.error());
-    if (inside && (is_among(*inside, "cluster") || is_among(*inside, "brokers"))) found.push_back(name);
+    if (inside && (std::ranges::contains(*inside, "cluster") || std::ranges::contains(*inside, "brokers"))) found.push_back(name);
   }
   if (found.size() == 1) co_return found.front();
   if (found.empty())

@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
@@ -45,7 +44,8 @@ void BinlogDecoder::set_tables(std::vector<MysqlTable> tables) {
     DefinitionSummary seen;
     for (size_t field = 0; field < table.columns.size(); ++field) {
       seen.xmins.push_back(table.columns[field].xmin);
-      if (progress.definition && !is_among(progress.definition->xmins, seen.xmins.back())) outdate_column(index, field);
+      if (progress.definition && !std::ranges::contains(progress.definition->xmins, seen.xmins.back()))
+        outdate_column(index, field);
     }
     progress.definition = std::move(seen);
   });
@@ -97,7 +97,7 @@ Result<ChangeRecorder::Outcome> BinlogDecoder::take_step() {
 Result<ChangeRecorder::Outcome> BinlogDecoder::dispatch(const mysql::Event& event) {
   const EventKind kind = event.kind();
   if (!is_in_transaction_ &&
-      !is_among(std::array{EventKind::kIgnored, EventKind::kUnknown, EventKind::kGtid, EventKind::kIncident}, kind))
+      !std::ranges::contains(std::array{EventKind::kIgnored, EventKind::kUnknown, EventKind::kGtid, EventKind::kIncident}, kind))
     return mysql::protocol_violation();
   switch (kind) {
     case EventKind::kIgnored: break;

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
@@ -95,7 +94,7 @@ bool matches_table(const postgres::TableName& pattern, const postgres::TableName
 
 bool is_number_type(ColumnType type) {
   using enum ColumnType;
-  return is_among(std::array{kTiny, kShort, kInt24, kLong, kLongLong, kYear, kBit, kDecimal, kFloat, kDouble}, type);
+  return std::ranges::contains(std::array{kTiny, kShort, kInt24, kLong, kLongLong, kYear, kBit, kDecimal, kFloat, kDouble}, type);
 }
 
 bool has_labels(ColumnType type) { return type == ColumnType::kEnum || type == ColumnType::kSet; }
@@ -343,7 +342,7 @@ Task<Result<std::vector<postgres::TableName>>> select_mysql_tables(mysql::Connec
   WEIR_CO_TRY(const std::vector<Rows> schemas, co_await connection->query({"SHOW DATABASES"}));
   for (const std::vector<std::string>& row : schemas[0].rows) {
     const auto has_schema = [&](const postgres::TableName& name) { return matches_pattern(name.schema, row[0]); };
-    const bool is_system = is_among(std::array{"mysql", "sys", "information_schema", "performance_schema"}, row[0]);
+    const bool is_system = std::ranges::contains(std::array{"mysql", "sys", "information_schema", "performance_schema"}, row[0]);
     if (is_system ||
         (std::ranges::none_of(settings->tables, has_schema) && std::ranges::none_of(settings->table_patterns, has_schema)))
       continue;
@@ -355,13 +354,14 @@ Task<Result<std::vector<postgres::TableName>>> select_mysql_tables(mysql::Connec
   }
   for (postgres::TableName& name : settings->tables) {
     const auto found = std::ranges::find_if(existing, [&](const auto& table) { return matches_table(name, table); });
-    if (found != existing.end() && !is_among(existing, name) && !is_among(settings->tables, *found)) name = *found;
+    if (found != existing.end() && !std::ranges::contains(existing, name) && !std::ranges::contains(settings->tables, *found))
+      name = *found;
   }
   std::vector<postgres::TableName> selected = settings->tables;
   for (const postgres::TableName& table : existing) {
     const auto matches = [&](const postgres::TableName& pattern) { return matches_table(pattern, table); };
     if (std::ranges::any_of(settings->table_patterns, matches) && std::ranges::none_of(settings->excluded_tables, matches) &&
-        !is_among(settings->tables, table))
+        !std::ranges::contains(settings->tables, table))
       selected.push_back(table);
   }
   co_return selected;
@@ -398,8 +398,9 @@ Task<Result<std::optional<MysqlChunk>>> read_mysql_chunk(mysql::Connection* conn
   const Result<void> read = co_await connection->execute(
       {no_wait + chunk_statement(*table, cursor, request.rows_max), binlog_status_statement(*connection)}, on_row);
   using enum ServerError;
-  if (is_among(std::array{kLockWaitTimeout, kUnknownTable, kUnknownDatabase, kUnknownColumn, kTableDefinitionChanged},
-               connection->server_error()))
+  if (std::ranges::contains(
+          std::array{kLockWaitTimeout, kUnknownTable, kUnknownDatabase, kUnknownColumn, kTableDefinitionChanged},
+          connection->server_error()))
     co_return std::nullopt;
   if (!read) co_return fail(read.error().within("cannot read table " + table->captured.name.text()));
   if (!end) co_return mysql::protocol_violation();

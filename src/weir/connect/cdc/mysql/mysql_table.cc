@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/connect/cdc/column_lists.h"
@@ -25,7 +24,8 @@ std::vector<std::string> primary_key_of(const mysql::Rows& columns, const mysql:
     key.push_back(ascii_lower(keys.text(row, kIndexColumn)));
   size_t matches = 0;
   for (size_t row = 0; row < columns.rows.size(); ++row) {
-    if (columns.text(row, kShownKey) == "PRI" && is_among(key, ascii_lower(columns.text(row, kShownName)))) ++matches;
+    if (columns.text(row, kShownKey) == "PRI" && std::ranges::contains(key, ascii_lower(columns.text(row, kShownName))))
+      ++matches;
   }
   return matches == key.size() ? key : std::vector<std::string>();
 }
@@ -61,13 +61,13 @@ Result<void> check_listed_columns(const CaptureSettings& settings, const ListedT
   }
   for (const postgres::TableName& column : settings.columns) {
     if (column.schema != listed.relation) continue;
-    if (!is_among(names, column.name)) return unknown_listed_column("columns", column);
+    if (!std::ranges::contains(names, column.name)) return unknown_listed_column("columns", column);
     if (is_excluded_column(settings, listed.relation, progress, column.name) &&
         !is_excluded_column(settings, listed.relation, nullptr, column.name))
       return formerly_excluded_column(listed.relation, column.name, progress->renamed_exclusions.at(column.name));
   }
   for (const postgres::TableName& column : settings.excluded_columns) {
-    if (column.schema == listed.relation && !is_among(names, column.name))
+    if (column.schema == listed.relation && !std::ranges::contains(names, column.name))
       return unknown_listed_column("exclude_columns", column);
   }
   const NumberedColumn* const added = new_unlisted_column(settings, listed, table);
@@ -143,8 +143,8 @@ bool is_excluded_column(const CaptureSettings& settings, const std::string& rela
                         const std::string& column) {
   const auto is_excluded = [&](const std::string& name) {
     const bool has_list = std::ranges::count(settings.columns, relation, &postgres::TableName::schema) > 0;
-    return is_among(settings.excluded_columns, postgres::TableName{relation, name}) ||
-           (has_list && !is_among(settings.columns, postgres::TableName{relation, name}));
+    return std::ranges::contains(settings.excluded_columns, postgres::TableName{relation, name}) ||
+           (has_list && !std::ranges::contains(settings.columns, postgres::TableName{relation, name}));
   };
   return is_excluded(column) || (progress != nullptr && progress->renamed_exclusions.contains(column) &&
                                  is_excluded(progress->renamed_exclusions.at(column)));
@@ -178,11 +178,11 @@ MysqlTable mysql_table_of(const Result<std::vector<mysql::Rows>>& shown, const M
       continue;
     }
     captured.stored_columns.push_back({crc32c(as_bytes(name)), name});
-    const bool is_key = is_among(key, name);
+    const bool is_key = std::ranges::contains(key, name);
     if (listed.is_running && !is_key && std::ranges::count(listed.declared->columns, name, &SourceTable::Column::name) == 0)
       continue;
     add_mysql_field(table, columns.text(row, kShownName), std::move(type), is_key,
-                    is_among(settings.text_columns, postgres::TableName{listed.relation, name}));
+                    std::ranges::contains(settings.text_columns, postgres::TableName{listed.relation, name}));
   }
   const bool was_valid = !captured.stop;
   if (!listed.is_running) captured.skip_unless(check_listed_columns(settings, listed, progress, captured, std::move(names)));

@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/binary_text.h"
 #include "weir/columnar/numeric.h"

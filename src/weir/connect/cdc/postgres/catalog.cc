@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/crc32c.h"
-#include "weir/base/is_among.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/base/split.h"
 #include "weir/base/sql_state.h"
@@ -207,7 +206,7 @@ Result<void> check_replica_identity(const CatalogRow& row, const CapturedTable& 
         leaf, key.empty() ? "ADD PRIMARY KEY (...), REPLICA IDENTITY DEFAULT" : "REPLICA IDENTITY DEFAULT");
   }
   for (const std::string& column : key) {
-    if (!is_among(table.generated_columns, column)) continue;
+    if (!std::ranges::contains(table.generated_columns, column)) continue;
     return fail(SqlState::kFeatureNotSupported,
                 fmt::format("its key has the generated column {}, which is not captured; give it another key", column));
   }
@@ -270,7 +269,7 @@ void read_columns(CapturedTable& table, const CatalogRow& catalog, const QueryRe
       continue;
     ValueType type = value_type_of(static_cast<uint32_t>(number(kBaseType)), static_cast<int32_t>(number(kBaseModifier)),
                                    number(kDimensions) == 1, static_cast<int16_t>(catalog.number(kMoneyScale)), trims_padding);
-    const bool is_text = is_among(settings.text_columns, postgres::TableName{listed.relation, name});
+    const bool is_text = std::ranges::contains(settings.text_columns, postgres::TableName{listed.relation, name});
     // No snapshot follows if a column of type text enters text_columns, so its values must not change.
     const bool needs_text = is_text || (is_key && !is_key_type(type.type));
     if (number(kDimensions) > 1 || (needs_text && type.type.kind != columnar::TypeKind::kText)) type = {};
@@ -291,7 +290,7 @@ void read_type_members(CapturedTable& table, const QueryResult& members) {
     column->type_members.push_back(
         {integer_of(members.text(row, kMemberLabel)), crc32c(as_bytes(members.text(row, kMemberVersion)))});
     const int64_t type = integer_of(members.text(row, kMemberType));
-    if (!is_among(table.member_types, type)) table.member_types.push_back(type);
+    if (!std::ranges::contains(table.member_types, type)) table.member_types.push_back(type);
   }
 }
 
@@ -339,7 +338,7 @@ void skip_captured_partitions(std::vector<CapturedTable>& tables) {
     if (!parent.is_partitioned) continue;
     const std::vector<std::string_view> oids = nonempty_parts(parent.relations, ",");
     for (CapturedTable& table : tables) {
-      if (&table == &parent || !is_among(oids, std::to_string(table.oid))) continue;
+      if (&table == &parent || !std::ranges::contains(oids, std::to_string(table.oid))) continue;
       table.skip_unless(
           fail(SqlState::kFeatureNotSupported,
                "one source cannot capture both a partitioned table and one of its partitions; remove it from the source"));

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "weir/base/assert.h"
-#include "weir/base/is_among.h"
 #include "weir/connect/cdc/column_lists.h"
 #include "weir/connect/cdc/completeness.h"
 #include "weir/postgres/replication.h"
@@ -42,7 +41,7 @@ bool keep_values(Tuple& tuple, size_t size, const std::vector<size_t>& kept) {
 }  // namespace
 
 void ChangeDecoder::set_tables(std::vector<CapturedTable> tables, const std::vector<size_t>& extended) {
-  replace_tables(std::move(tables), [&](size_t table) { observe_table(table, is_among(extended, table)); });
+  replace_tables(std::move(tables), [&](size_t table) { observe_table(table, std::ranges::contains(extended, table)); });
   // A partition that is still unknown has been removed since, with its rows.
   if (const auto partition = std::exchange(unknown_partition_, {});
       partition && !has_partition(tables_[partition->root], partition->oid)) {

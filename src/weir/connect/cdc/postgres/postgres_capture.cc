@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/connect/cdc/postgres/catalog.h"
 #include "weir/connect/cdc/postgres/publication.h"
 #include "weir/connect/cdc/postgres/table_reader.h"
@@ -106,7 +105,8 @@ Task<Result<bool>> PostgresCapture::may_cut() {
   WEIR_CO_TRY(const StorageVersion version, co_await read_storage_version(&connection_, &decoder_.tables()));
   if (std::exchange(storage_version_, version.text) != version.text) WEIR_CO_CHECK(co_await refresh_tables());
   // The stream can deliver a transaction before the catalog shows what it has done.
-  std::erase_if(received, [&](uint32_t xid) { return version.visibility.sees(xid) || !is_among(version.writers, xid); });
+  std::erase_if(received,
+                [&](uint32_t xid) { return version.visibility.sees(xid) || !std::ranges::contains(version.writers, xid); });
   co_return received.empty();
 }
 

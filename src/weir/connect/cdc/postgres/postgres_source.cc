@@ -3,7 +3,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 #include "weir/connect/cdc/postgres/catalog.h"
 #include "weir/connect/cdc/postgres/failover.h"

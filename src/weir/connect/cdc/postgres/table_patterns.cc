@@ -3,7 +3,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/connect/cdc/postgres/catalog.h"
 
 namespace weir::connect::cdc {
@@ -49,7 +48,7 @@ Task<Result<std::vector<TableName>>> select_tables(postgres::Connection* connect
     // A captured table must not lose its topic because it is unlogged for a while.
     const bool is_wanted =
         matches.text(row, 2) == "t" || std::ranges::count(*declared, topic_of(*settings, name), &SourceTable::topic) > 0;
-    if (is_wanted && !is_among(settings->tables, name)) selected.push_back(std::move(name));
+    if (is_wanted && !std::ranges::contains(settings->tables, name)) selected.push_back(std::move(name));
   }
   co_return selected;
 }

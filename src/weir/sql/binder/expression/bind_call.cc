@@ -37,7 +37,8 @@ FunctionScope* note_session_use(std::string_view function) {
   constexpr std::string_view kSessionFunctions[] = {"current_setting", "pg_has_role", "current_schema", "current_schemas"};
   FunctionScope* const scope = FunctionScope::current();
   if (scope == nullptr) return nullptr;
-  if (is_among(kUserNames, function) || is_among(kSessionFunctions, function)) scope->session_use().reads_user = true;
+  if (std::ranges::contains(kUserNames, function) || std::ranges::contains(kSessionFunctions, function))
+    scope->session_use().reads_user = true;
   if (type_of_clock(function)) scope->session_use().reads_clock = true;
   return scope;
 }
@@ -151,7 +152,7 @@ Result<ExpressionPtr> make_interval_cast(ExpressionPtr value, const IntervalModi
 
 }  // namespace
 
-bool is_cast_function(std::string_view function) { return is_among(kCastFunctions, function); }
+bool is_cast_function(std::string_view function) { return std::ranges::contains(kCastFunctions, function); }
 bool returns_pairs(std::string_view function) { return returns_set(function) && function.contains("_each"); }
 bool returns_set(std::string_view function) {
   return std::ranges::find(kSetReturningFunctions, function) != std::end(kSetReturningFunctions);

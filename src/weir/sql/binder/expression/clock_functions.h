@@ -1,10 +1,10 @@
 // The functions that return the current date or time.
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <string_view>
 
-#include "weir/base/is_among.h"
 #include "weir/columnar/type.h"
 
 namespace weir::sql {
@@ -17,7 +17,7 @@ inline std::optional<columnar::TypeKind> type_of_clock(std::string_view name) {
   if (name == "current_date") return columnar::TypeKind::kDate;
   if (name == "localtime") return columnar::TypeKind::kTime;
   if (name == "localtimestamp") return columnar::TypeKind::kTimestamp;
-  if (!is_among(kTimestampFunctions, name)) return std::nullopt;
+  if (!std::ranges::contains(kTimestampFunctions, name)) return std::nullopt;
   return columnar::TypeKind::kTimestamptz;
 }
 

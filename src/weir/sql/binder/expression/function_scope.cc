@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/overloads.h"
 #include "weir/columnar/expression/volatile.h"
@@ -60,7 +59,7 @@ bool FunctionScope::may_call_random(const Expr& expr) const {
 
 Result<ObjectPtr> FunctionScope::resolve(std::string_view name, const std::vector<ExpressionPtr>& arguments) {
   if (!catalog_.rules().has_user_functions) {
-    if (!is_among(kSha2Functions, name)) return nullptr;
+    if (!std::ranges::contains(kSha2Functions, name)) return nullptr;
     return fail(SqlState::kUndefinedFunction, fmt::format("function {} does not exist", name));
   }
   // The catalog of the caller may lack the functions that a body calls.

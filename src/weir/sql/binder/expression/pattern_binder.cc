@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/sql/binder/expression/function_scope.h"
@@ -69,7 +68,7 @@ Result<ExpressionPtr> PatternBinder::bind_pattern_call(const Expr& expr, Binder&
                                                "classifier", "match_number", "match_proctime", "match_rowtime"};
   const Identifier& name = expr.words[0];
   const bool is_navigation =
-      is_among(kNavigations, name.text) && !expr.is_star_call() && !expr.is_distinct && expr.filter == nullptr;
+      std::ranges::contains(kNavigations, name.text) && !expr.is_star_call() && !expr.is_distinct && expr.filter == nullptr;
   if (&expr == aggregate_call_ || (!is_navigation && !is_aggregate_name(name.text))) return nullptr;
   std::set<size_t> copies;
   collect_copies(expr, copies);

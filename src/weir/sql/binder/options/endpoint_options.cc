@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/statement_options.h"
@@ -100,7 +99,7 @@ Result<void> bind_endpoint_access(const SourceText& text, const std::vector<Opti
 Result<void> bind_endpoint_options(const SourceText& text, const std::vector<Option>& options, Endpoint& endpoint) {
   for (const Option& option : options) {
     const Identifier& name = option.name;
-    if (!is_among(kEndpointOptions, name.text))
+    if (!std::ranges::contains(kEndpointOptions, name.text))
       return text.error_at(name.at, SqlState::kInvalidParameterValue, fmt::format("endpoints have no option \"{}\"", name.text),
                            fmt::format("the options are {}", fmt::join(kEndpointOptions, ", ")));
     if (find_option(options, name.text) != &option)

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/time/time_zone.h"
 #include "weir/sql/binder/expression/scope.h"
@@ -61,7 +60,7 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
 // `panel` is null for the dashboard itself.
 bool has_panel_option(const PanelKind* panel, std::string_view name) {
   if (panel == nullptr) return name == "title" || name == "links" || name == "time_range" || name == "time_zone";
-  return name == "width" || name == "height" || name == "description" || is_among(panel->options, name);
+  return name == "width" || name == "height" || name == "description" || std::ranges::contains(panel->options, name);
 }
 
 std::optional<double> panel_number(std::string_view text) {
@@ -86,7 +85,7 @@ constexpr std::string_view kSeriesColors[] = {"red",  "orange", "yellow", "green
 // [series:] color
 bool is_series_color(std::string_view item) {
   const std::string color = ascii_lower(trim(item.substr(item.rfind(':') + 1)));
-  if (!color.starts_with('#')) return is_among(kSeriesColors, color);
+  if (!color.starts_with('#')) return std::ranges::contains(kSeriesColors, color);
   return color.size() == 7 && color.find_first_not_of("0123456789abcdef", 1) == std::string::npos;
 }
 
@@ -100,7 +99,7 @@ bool is_named_time_zone(std::string_view name) {
 bool is_panel_flag_set(const std::vector<Option>& options, std::string_view name) {
   constexpr std::string_view kTrue[] = {"true", "on", "yes", "1"};
   const Option* const option = find_option(options, name);
-  return option != nullptr && is_among(kTrue, ascii_lower(option->value.text));
+  return option != nullptr && std::ranges::contains(kTrue, ascii_lower(option->value.text));
 }
 
 // Checks the options of the scale against each other. Each is valid by itself.
@@ -145,9 +144,9 @@ std::string expected_panel_value(const PanelOptionRule& rule, std::string_view v
       (!number || *number != std::floor(*number) || *number < rule.min || *number > rule.max))
     return fmt::format("an integer from {} to {}", rule.min, rule.max);
   if (rule.name == "link" && items.empty()) return "the name of a dashboard";
-  if (rule.name == "links" && is_among(items, "")) return "a list of dashboards, such as 'rooms, sensors'";
+  if (rule.name == "links" && std::ranges::contains(items, "")) return "a list of dashboards, such as 'rooms, sensors'";
   if (rule.value == PanelValue::kNumber && !number) return "a number";
-  if (rule.value == PanelValue::kBoolean && !is_among(kBooleans, ascii_lower(value))) return "true or false";
+  if (rule.value == PanelValue::kBoolean && !std::ranges::contains(kBooleans, ascii_lower(value))) return "true or false";
   if (rule.value == PanelValue::kThresholds && !std::ranges::all_of(items, is_panel_threshold))
     return "a list such as '> 70 warning, > 90 critical'";
   if (rule.value == PanelValue::kUnits && !std::ranges::all_of(items, [](std::string_view item) { return item.contains(':'); }))
@@ -196,7 +195,7 @@ Result<Dashboard::Options> bind_panel_options(const SourceText& text, std::strin
     if (const std::string expected = expected_panel_value(*rule, option.value.text); !expected.empty())
       return text.error_at(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} must be {}", name, expected));
     for (const std::string_view column : columns_in_option(rule->value, option.value.text)) {
-      if (!checks_columns || is_among(columns, column)) continue;
+      if (!checks_columns || std::ranges::contains(columns, column)) continue;
       return text.error_at(option.value.at, SqlState::kUndefinedColumn,
                            fmt::format("\"{}\" in option {} is not a column of the query", column, name),
                            columns.empty() ? "add AS SELECT ..." : suggest_names(column, {columns.begin(), columns.end()}));

@@ -3,7 +3,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/topic_name.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/function_name.h"
@@ -22,7 +21,7 @@ Result<void> check_new_role(const SourceText& text, const Identifier& name) {
     return text.error_at(name.at, SqlState::kInvalidName, fmt::format("invalid role name \"{}\"", name.text),
                          fmt::format("use at most {} ASCII letters, digits, \".\", \"_\" and \"-\"", kNameBytesMax));
   }
-  if (!is_among(kReserved, name.text) && !name.text.starts_with("pg_")) return {};
+  if (!std::ranges::contains(kReserved, name.text) && !name.text.starts_with("pg_")) return {};
   return text.error_at(name.at, SqlState::kReservedName, fmt::format("role name \"{}\" is reserved", name.text));
 }
 

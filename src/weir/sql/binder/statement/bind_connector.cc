@@ -1,11 +1,11 @@
 // Binds the statements of sources that have a connector.
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/topic_name.h"
 #include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/options/format_options.h"
@@ -48,7 +48,7 @@ Result<const streams::SourceTraits*> bind_source_traits(const SourceText& text, 
                          fmt::format("parameter \"{}\" is required for connector \"{}\"", required, connector.text));
   }
   constexpr std::string_view kLineFormats[] = {"text", "json", "csv"};
-  if (traits->reads_lines && format != nullptr && !is_among(kLineFormats, format->value.text))
+  if (traits->reads_lines && format != nullptr && !std::ranges::contains(kLineFormats, format->value.text))
     return invalid_option_value(text, *format, "a file is read line by line; expected text, json or csv");
   if (!traits->has_tables || statement.source.columns.empty()) return traits;
   return text.error_at(statement.source.columns.front().name.at, SqlState::kInvalidTableDefinition,

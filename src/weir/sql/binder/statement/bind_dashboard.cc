@@ -1,10 +1,10 @@
 // Binds CREATE DASHBOARD: its options, its variables, and each panel with its query.
+#include <algorithm>
 #include <memory>
 #include <set>
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/expression/clock_functions.h"
 #include "weir/sql/binder/options/bind_options.h"
@@ -91,9 +91,9 @@ Result<void> add_dashboard_panel(const StatementContext& context, const PanelDec
   Dashboard::Panel panel{.kind = declared.kind.text, .title = declared.title.text};
   const PanelKind& kind = *find_panel_kind(panel.kind);
   if (declared.query && kind.query == PanelQuery::kNone)
-    return context.text.error_at(declared.query->query.at, SqlState::kSyntaxError,
-                                 fmt::format("{} panels have no query", panel.kind),
-                                 is_among(kind.options, "alert") ? "select an alert with WITH (alert = 'name')" : "");
+    return context.text.error_at(
+        declared.query->query.at, SqlState::kSyntaxError, fmt::format("{} panels have no query", panel.kind),
+        std::ranges::contains(kind.options, "alert") ? "select an alert with WITH (alert = 'name')" : "");
   if (!declared.query && kind.query == PanelQuery::kRequired)
     return context.text.error_at(declared.title.at, SqlState::kSyntaxError, fmt::format("{} panels need a query", panel.kind),
                                  "add AS SELECT ...");

@@ -9,7 +9,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/columnar/expression/clock_literal.h"
 #include "weir/columnar/expression/generic_planning.h"
@@ -250,7 +249,7 @@ bool has_key_of_caller(const CreateEndpointStatement& statement, const std::vect
 // Any other item may depend on the request, through FROM or WHERE.
 bool selects_claim_as_key(const CreateEndpointStatement& statement, const Select& query, const std::vector<size_t>& key) {
   for (size_t place = 0; place < query.items.size() && query.items[place].value->kind != Expr::Kind::kStar; ++place) {
-    if (is_among(key, place) && is_bare_claim(statement, *query.items[place].value)) return true;
+    if (std::ranges::contains(key, place) && is_bare_claim(statement, *query.items[place].value)) return true;
   }
   return false;
 }

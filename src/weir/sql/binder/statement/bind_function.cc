@@ -37,8 +37,8 @@ bool is_built_in_function(std::string_view name) {
                                               "pg_stat_get_numscans",
                                               "to_number",
                                               "txid_current"};
-  if (is_among(kUnreserved, name) || is_cast_function(name)) return false;
-  return is_among(kSyntax, name) || type_of_clock(name) || is_aggregate_name(name) ||
+  if (std::ranges::contains(kUnreserved, name) || is_cast_function(name)) return false;
+  return std::ranges::contains(kSyntax, name) || type_of_clock(name) || is_aggregate_name(name) ||
          std::ranges::any_of(system_functions(name), &SystemFunction::is_callable);
 }
 
