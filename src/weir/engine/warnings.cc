@@ -16,8 +16,6 @@ void append_warning(Warnings& warnings, std::string_view text) {
   while (!text.empty()) warnings.emplace_back(take_part(text, '\n'));
 }
 
-void append_warnings(Warnings& warnings, const Warnings& more) { warnings.insert(warnings.end(), more.begin(), more.end()); }
-
 std::string warnings_text(const Warnings& warnings) { return fmt::format("{}", fmt::join(warnings, "\n")); }
 
 }  // namespace weir::engine

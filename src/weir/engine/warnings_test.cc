@@ -10,7 +10,7 @@ namespace {
 TEST(Warnings, are_the_lines_of_a_stored_text) {
   Warnings warnings = as_warnings("first\nsecond");
   append_warning(warnings, "");
-  append_warnings(warnings, as_warnings("third"));
+  warnings.append_range(as_warnings("third"));
   EXPECT_EQ(warnings, (Warnings{"first", "second", "third"}));
   EXPECT_EQ(warnings_text(warnings), "first\nsecond\nthird");
 }

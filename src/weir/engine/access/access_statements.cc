@@ -155,7 +155,7 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
   WEIR_CO_TRY(GrantPlan plan, plan_access_change(change, grantees, acls, store_.objects().catalog, topics));
   WEIR_CO_CHECK(co_await apply(&plan));
   result.warnings = std::move(plan.warnings);
-  append_warnings(result.notices, plan.notices);
+  result.notices.append_range(plan.notices);
   if (grants_privileges && roles.allows_without_acl && !plan.added.empty())
     append_warning(result.warnings,
                    "allow.everyone.if.no.acl.found no longer applies to these names, so other users need a GRANT too");

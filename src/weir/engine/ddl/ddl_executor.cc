@@ -244,8 +244,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
     if (made == nullptr) continue;
-    append_warnings(text.results[i].notices, std::exchange(chosen.notices[made->name], {}));
-    append_warnings(text.results[i].warnings, std::exchange(chosen.warnings[made->name], {}));
+    text.results[i].notices.append_range(std::exchange(chosen.notices[made->name], {}));
+    text.results[i].warnings.append_range(std::exchange(chosen.warnings[made->name], {}));
   }
   EditRequest edit{.accepts_all = options.accepts, .message_tag = new_message_tag(text.prepared, context_.env)};
   if (find_revert(text.prepared) != nullptr) {

@@ -70,7 +70,7 @@ Task<void> report_missing_fields(EngineContext* context, const ObjectStore* stor
     const streams::SourceDefinition* const source = plan->next.definitions.source(object->name);
     if (source == nullptr || source->format != nullptr || source->is_plain) continue;
     const Result<std::vector<columnar::Field>> sampled = co_await columns.json_fields(source->topic, until);
-    if (sampled) append_warnings((*results)[i].notices, missing_fields_notices(*source, *sampled));
+    if (sampled) (*results)[i].notices.append_range(missing_fields_notices(*source, *sampled));
   }
 }
 

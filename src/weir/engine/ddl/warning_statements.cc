@@ -78,7 +78,7 @@ Task<Result<void>> apply_warning_statements(WarningChange change, const std::vec
                      fmt::format("at most {} warnings can be altered at once", kChangedWarningsMax));
     for (const std::string& id : statement->ids) {
       WEIR_CO_TRY(const Warnings unchanged, co_await change_warning(&change, &current, id, statement->is_reopen, file));
-      append_warnings((*results)[i].warnings, unchanged);
+      (*results)[i].warnings.append_range(unchanged);
     }
   }
   co_return Result<void>();

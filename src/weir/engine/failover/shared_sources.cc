@@ -158,7 +158,7 @@ class SharedSources::Owned final : public connect::SourceOwnership {
       WEIR_CO_CHECK(co_await check_pending(request));
       std::vector<std::string> one(1, topic);
       const Warnings leftover = co_await delete_source_topics(&context_, std::move(one));
-      append_warnings(warnings, leftover);
+      warnings.append_range(leftover);
     }
     co_return warnings;
   }

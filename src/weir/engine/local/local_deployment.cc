@@ -140,7 +140,7 @@ Task<void> LocalDeployment::update_hold() {
 
 Task<Result<void>> LocalDeployment::apply(DdlChange change) {
   const Warnings unsent = co_await flush_connector_sinks(&context_, &jobs_, &change.plan);
-  append_warnings(change.results.back().warnings, unsent);
+  change.results.back().warnings.append_range(unsent);
   std::vector<std::string> obsolete = co_await sources_.begin_change(change);
   WEIR_CO_CHECK(co_await commit(std::move(change.plan.next), std::move(change.plan.new_dataflows)));
   for (const auto& [name, id] : resumed_objects(change.statements, objects())) {

@@ -32,7 +32,7 @@ Task<std::vector<std::string>> LocalSources::begin_change(DdlChange change) {
 Task<Result<void>> LocalSources::end_change(std::vector<std::string> obsolete, DdlChange change) {
   const std::vector<SourceRequest> requests = requests_of_statements(change.statements, store_.objects(), 0);
   const Warnings leftovers = co_await delete_source_topics(&context_, std::move(obsolete));
-  append_warnings(change.results.back().warnings, leftovers);
+  change.results.back().warnings.append_range(leftovers);
   for (const SourceRequest& request : requests) {
     const auto source = sources_.find(request.source);
     if (request.action == SourceRequest::Action::kApply && source != sources_.end() && source->second->has_failed())

@@ -82,7 +82,7 @@ class QueryRun {
   const std::vector<Warning>& warning_objects() const { return warning_objects_; }
   void warn(std::string_view text);
   void warn(const Warning& warning);
-  void warn(const Warnings& more) { append_warnings(warnings_, more); }
+  void warn(const Warnings& more) { warnings_.append_range(more); }
   void warn_of_bad_records(uint64_t count, std::string_view last, const std::vector<streams::RowIssue>& issues);
   // `remedy` continues the warning about skipped records.
   void set_skipped_records_remedy(std::string remedy) { skipped_records_remedy_ = std::move(remedy); }

@@ -295,7 +295,7 @@ Task<Result<void>> Subscription::update_warning() {
     }
   }
   if (!std::ranges::includes(std::exchange(warned_, current), current))
-    append_warnings(found, co_await warnings.all(std::move(subjects), &queries_.caller));
+    found.append_range(co_await warnings.all(std::move(subjects), &queries_.caller));
   if (found.empty()) co_return Result<void>();
   if (const Result<void> complete = check_complete_result(*queries_.request, found); !complete) {
     end_reason_ = complete.error();  // discards the rows that were not fetched

@@ -130,7 +130,7 @@ Task<std::vector<Result<ViewRows>>> ViewReads::read_all(std::vector<Engine::Read
     Result<ViewRows> rows = co_await read_snapshot(&queries[i], std::move(pins[i]), &caller);
     if (rows) {
       rows->frontier = std::move(subjects[i].status.frontier);
-      append_warnings(rows->warnings, open_warning_lines(warnings[i]));
+      rows->warnings.append_range(open_warning_lines(warnings[i]));
       rows->warning_objects = warnings[i];
     }
     found.push_back(std::move(rows));

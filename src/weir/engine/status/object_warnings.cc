@@ -238,7 +238,7 @@ Task<std::vector<Warning>> ObjectWarnings::visible_to(const auth::Caller* caller
 Task<Warnings> ObjectWarnings::all(std::vector<WarningSubject> subjects, const auth::Caller* caller) const {
   const std::vector<std::vector<Warning>> found = co_await each(std::move(subjects), caller);
   Warnings warnings;
-  for (const std::vector<Warning>& of_one : found) append_warnings(warnings, open_warning_lines(of_one));
+  for (const std::vector<Warning>& of_one : found) warnings.append_range(open_warning_lines(of_one));
   co_return warnings;
 }
 
@@ -248,7 +248,7 @@ Task<Warnings> ObjectWarnings::all_for(const sql::TextResult* shown, const auth:
   for (const std::string& name : shown->listed) subjects.push_back(subject(name));
   Warnings warnings = as_warnings(deployment_->catalog_warning());
   const Warnings of_objects = co_await all(std::move(subjects), caller);
-  append_warnings(warnings, of_objects);
+  warnings.append_range(of_objects);
   co_return warnings;
 }
 

@@ -126,7 +126,7 @@ Task<Result<StatementResult>> ShowStatements::show_waiting_firings(const auth::C
     subjects.push_back(warnings_.subject(name));
   }
   const Warnings warnings = co_await warnings_.all(std::move(subjects), caller);
-  append_warnings(rows.warnings, warnings);
+  rows.warnings.append_range(warnings);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
 }
 
