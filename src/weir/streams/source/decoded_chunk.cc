@@ -57,7 +57,7 @@ std::string decoding_text(const SourceDefinition& source) {
   for (const columnar::Field& field : source.schema->fields)
     text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));
   std::vector<size_t> declared(source.declared);
-  std::iota(declared.begin(), declared.end(), size_t{0});  // NOLINT(modernize-use-ranges): not in every standard library
+  std::ranges::iota(declared, size_t{0});
   return text + "\n" + fields_text(source, declared) + error_policy_text(source);
 }
 
