@@ -156,6 +156,7 @@ endfunction()
 weir_add_release(0.2.0 fb91cb723f46)
 weir_add_release(0.3.0 a1ebaf20137e)
 weir_add_release(0.4.0 2557503381ba)
+weir_add_release(0.5.0 415e88dc3906)
 weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_failover
   ENVIRONMENT WEIR_PREVIOUS=${releases}/0.2.0 PROPERTIES FIXTURES_REQUIRED release_0.2.0)
 weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_planner
@@ -164,7 +165,7 @@ weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_edits
   ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
 weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_holds
   ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
-weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0
+weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 PROPERTIES FIXTURES_REQUIRED release_0.5.0
   COMMAND ${here}/cluster/run --no-skips --only rolling_upgrade)
 
 set(with_nodes "cli|released|streaming|data|failover|tier|mirror|recovery|queues|process|monitoring")

@@ -137,7 +137,8 @@ def check(build: Path, unit: Unit, files: set[str]) -> str:
     """The findings of a unit in `files`."""
     # A list of all files would exceed the limit of an argument.
     lines = json.dumps([{"name": name} for name in sorted(files & reached_from(os.path.relpath(unit.file, ROOT)))])
-    command = ["clang-tidy-22", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
+    options = ["--quiet", "--experimental-custom-checks", SKIPPED_CHECKS, f"--line-filter={lines}"]
+    command = ["clang-tidy-22", *options, str(unit.file), "--", *unit.flags]
     done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     return f"{unit.file}:\n{done.stdout}{done.stderr}" if done.returncode != 0 else ""
 

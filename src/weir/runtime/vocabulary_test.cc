@@ -323,7 +323,7 @@ TEST(LocalShard, calls) {
   const auto both = [](Shard* a, Shard* b) -> Task<std::string> {
     const std::string plain = co_await call(*a, *b, [] { return std::string("plain"); });
     const std::string task = co_await call(*a, *b, [b]() -> Task<std::string> {
-      co_await sleep_until(b->executor(), b->executor().now() + 1ms);
+      (void)co_await sleep_until(b->executor(), b->executor().now() + 1ms);
       co_return "task";
     });
     bool ran = false;
