@@ -29,7 +29,8 @@ DATA = {
 }
 # Only the tier `full` needs these, so they are installed on their first use.
 LONG_DATA = {
-    "ibis": ("12.0.0", "ibis-framework[postgres]", "packaging==26.4", "sqlglot==30.42.0", *PSYCOPG),
+    # With the latest sqlglot, Ibis generates invalid SQL, such as DROP VIEW without a name.
+    "ibis": ("12.0.0", "ibis-framework[postgres]", "packaging==26.4", "sqlglot==30.8.0", *PSYCOPG),
     "pandas": ("3.1.2", "pandas", "sqlalchemy==2.1.11", *PSYCOPG),
     "sqlmesh": ("0.236.4", "sqlmesh", "psycopg2-binary==2.9.13"),
 }
