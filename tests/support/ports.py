@@ -1,5 +1,6 @@
 """Reserves TCP ports, so that concurrent tests never choose the same one."""
 
+import atexit
 import contextlib
 import random
 import socket
@@ -8,7 +9,6 @@ import socket
 PORTS = range(20000, 32000)
 ATTEMPTS_MAX = 10_000
 
-_reservations = []
 _random = random.SystemRandom()  # tests seed the global generator
 
 
@@ -23,7 +23,7 @@ def free_ports(count):
             for port in range(first, first + count):
                 sockets.enter_context(socket.socket(socket.AF_UNIX)).bind(f"\0weir-test-port-{port}")
                 socket.create_server(("127.0.0.1", port)).close()
-            _reservations.append(sockets.pop_all())
+            atexit.register(sockets.pop_all().close)
             return first
     raise OSError(f"cannot reserve {count} consecutive ports from {PORTS.start} to {PORTS.stop - 1}")
 
