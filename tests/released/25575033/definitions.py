@@ -61,6 +61,17 @@ VERSION_6_VIEWS = {
 EARLIER_VIEWS = earlier.COMMON_VIEWS | earlier.VERSION_5_VIEWS
 VIEWS = EARLIER_VIEWS | PATTERN_VIEWS | VERSION_6_VIEWS
 
+# The state of their groups is converted. The other views map their stored rows.
+REGROUPED = ("appended", "retracted", "new_appended", "new_retracted")
+
+
+def with_added_column(name, step, query, *options):
+    if name in REGROUPED:
+        return step, query.replace(" FROM ", ", count(*) > 0 AS added FROM ") + " HAVING count(*) > 0", *options
+    inner, final, _ = query.partition(FINAL)
+    return step, f"SELECT *, true AS added FROM ({inner}) AS stored {final}", *options
+
+
 CONNECTORS = {
     "postgres": lambda name: f"{POSTGRES}, table = 'mart.{name}'",
     "lake": lambda name: f"{LAKE}/{name}', commit_interval = '100 milliseconds'",

@@ -115,5 +115,5 @@ class ReleaseCase(ArchiveCase):
 
     def start(self, name, node_count):
         deployment = self.open(name, node_count)
-        deployment.mirror_source.start()
+        deployment.mirror_peer.start()
         return deployment.start()

@@ -111,9 +111,9 @@ def play(deployment, round_):
     node.sql(f"INSERT INTO widened (id) VALUES ({round_}); INSERT INTO emptied VALUES ({round_})")
     node.produce("tiered", numbered(round_))
     for topic in MIRRORED_TOPICS:
-        (node if topic == "promoted" and round_ else deployment.mirror_source).produce(topic, numbered(round_))
+        (node if topic == "promoted" and round_ else deployment.mirror_peer).produce(topic, numbered(round_))
     if round_ < 3:  # the mirror copies offsets only every five seconds
-        deployment.mirror_source.command("group", "reset", "readers", "--topic", "copied", "--to-latest", "--execute")
+        deployment.mirror_peer.command("group", "reset", "readers", "--topic", "copied", "--to-latest", "--execute")
 
     if round_ == 0:
         database.migrate()

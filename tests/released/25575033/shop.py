@@ -11,24 +11,10 @@ TABLES = {
     "limits": "id int, credit int",
     "accounts": "id int, balance int, memo text",
 }
-IDS_PER_STEP = 1000
 
 
 class Shop(Database):
     slots = ("shop", "ledger")
-
-    def define(self, step, *statements):
-        """Runs DDL with a transaction ID and OIDs that depend only on `step`, because the position of a source has them.
-
-        The connectors use a varying number of both, and so do the versions of PostgreSQL.
-        """
-        first = 20_000 + step * IDS_PER_STEP
-        next_oid = "pg_nextoid('pg_class', 'oid', 'pg_class_oid_index')::bigint"
-        body = "".join(f"WHILE {next_oid} < {first + 50 * i} LOOP END LOOP; {one};" for i, one in enumerate(statements))
-        transaction, wanted = "pg_current_xact_id()::text::bigint", 2000 + step * IDS_PER_STEP
-        self.query(
-            f"DO $$ BEGIN WHILE {transaction} < {wanted} LOOP COMMIT; END LOOP; ASSERT {transaction} = {wanted}; {body} END $$"
-        )
 
     def create_tables(self):
         self.define(

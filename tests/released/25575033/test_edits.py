@@ -2,19 +2,9 @@
 
 import json
 
-from definitions import FINAL, UNITS, VIEWS, views_text
+from definitions import UNITS, VIEWS, views_text, with_added_column
 from release import ReleaseCase
 from support.node import IS_LONG
-
-# The state of their groups is converted. The other views map their stored rows.
-REGROUPED = ("appended", "retracted", "new_appended", "new_retracted")
-
-
-def with_added_column(name, step, query, *options):
-    if name in REGROUPED:
-        return step, query.replace(" FROM ", ", count(*) > 0 AS added FROM ") + " HAVING count(*) > 0", *options
-    inner, final, _ = query.partition(FINAL)
-    return step, f"SELECT *, true AS added FROM ({inner}) AS stored {final}", *options
 
 
 class Edits(ReleaseCase):

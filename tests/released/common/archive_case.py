@@ -1,9 +1,5 @@
 """The base class of the tests that open an archive with $WEIR."""
 
-import json
-import lzma
-import subprocess
-
 from released.common.results import expect
 from support.cluster import ClusterTest, retry
 
@@ -12,15 +8,10 @@ class ArchiveCase(ClusterTest):
     """A subclass defines `empty_topics`, whose records the generator has deleted."""
 
     def unpack(self, deployment, name, moment):
-        """Returns `deployment`, whose nodes have not been started. `moment` is a few minutes after the archive was written."""
+        """Returns `deployment`, whose nodes have not been started."""
         self.deployment = self.manage(deployment)
         self.expected = deployment.expected_results()
-        tar = lzma.decompress((deployment.folder / f"{name}.tar.xz").read_bytes())
-        subprocess.run(["tar", "-C", deployment.work, "-x", "--no-same-owner", "--warning=no-timestamp"], input=tar, check=True)
-        external = json.loads((deployment.work / "external.json").read_text())
-        deployment.earlier_messages = external["messages"]
-        deployment.database.restore(external["sink_tables"])
-        deployment.set_clock(moment)
+        deployment.unpack(name, moment)
         return deployment
 
     def records(self, topic):

@@ -10,6 +10,7 @@ import subprocess
 from support.postgres import Postgres
 
 SYSTEM_IDENTIFIER = 7_000_000_000_000_000_030
+IDS_PER_STEP = 1000
 
 
 def prefix_checksums(data):
@@ -42,6 +43,19 @@ class Database(Postgres):
         control[:8] = struct.pack("Q", SYSTEM_IDENTIFIER)
         control[end : end + 4] = list(prefix_checksums(control[:end]))[-1]
         path.write_bytes(control)
+
+    def define(self, step, *statements):
+        """Runs DDL with a transaction ID and OIDs that depend only on `step`, because the position of a source has them.
+
+        The connectors use a varying number of both, and so do the versions of PostgreSQL.
+        """
+        first = 20_000 + step * IDS_PER_STEP
+        next_oid = "pg_nextoid('pg_class', 'oid', 'pg_class_oid_index')::bigint"
+        body = "".join(f"WHILE {next_oid} < {first + 50 * i} LOOP END LOOP; {one};" for i, one in enumerate(statements))
+        transaction, wanted = "pg_current_xact_id()::text::bigint", 2000 + step * IDS_PER_STEP
+        self.query(
+            f"DO $$ BEGIN WHILE {transaction} < {wanted} LOOP COMMIT; END LOOP; ASSERT {transaction} = {wanted}; {body} END $$"
+        )
 
     def skip_wal_segments(self, count):
         self.query(*["SELECT pg_current_xact_id()", "SELECT pg_switch_wal()"] * count)

@@ -17,7 +17,8 @@ from support.node import NO_COMPACTION, temporary_directory
 from support.ports import free_ports
 from support.waiting import WAIT_SECONDS, Failure
 
-# The client and controller ports of three nodes, PostgreSQL, the webhook receiver, and the two ports of the source of a mirror.
+# The client and controller ports of three nodes, PostgreSQL, the webhook receiver, and the two ports of a mirror's peer.
+# Deployment.further_ports() continues this list.
 FIRST_STORED_PORT = 19000
 MIRROR_SOURCE_STORED_PORT = 19008
 NODES_MAX = 3
@@ -88,11 +89,12 @@ class Deployment(Cluster):
     """
 
     member_class = RelocatedNode
+    mirror_peer_class = MirrorSource
     options = ()
 
     def __init__(self, node_count, weir=None):
         super().__init__((*OPTIONS, *self.options), weir)
-        self.mirror_source = MirrorSource(self)
+        self.mirror_peer = self.mirror_peer_class(self)
         for _ in range(node_count):
             self.add()
         self.earlier_messages = []
@@ -106,6 +108,7 @@ class Deployment(Cluster):
             self.webhook.defers, self.webhook.messages = False, []
             threading.Thread(target=self.webhook.serve_forever, args=(0.05,), daemon=True).start()
             stack.callback(self.webhook.shutdown)
+            self.start_services(stack)
             self.clock = stack.enter_context((self.work / "clock").open("wb"))
             self.preload()
             self.resources = stack.pop_all()
@@ -113,8 +116,30 @@ class Deployment(Cluster):
 
     def __exit__(self, *error):
         with self.resources:
-            self.mirror_source.stop(signal.SIGKILL)
+            self.mirror_peer.stop(signal.SIGKILL)
             super().__exit__(*error)
+
+    def start_services(self, stack):
+        """Starts further systems, and registers their cleanup."""
+
+    def further_ports(self):
+        """The real ports of those systems, which are stored as 19010, 19011 and so on."""
+        return []
+
+    def external_state(self):
+        """What the systems around the nodes have received."""
+        return {"messages": self.messages(), "sink_tables": self.database.dump_sink_tables()}
+
+    def restore_external_state(self, state):
+        self.earlier_messages = state["messages"]
+        self.database.restore(state["sink_tables"])
+
+    def unpack(self, name, moment):
+        """Does not start the nodes. `moment` is a few minutes after the archive was written."""
+        tar = lzma.decompress((self.folder / f"{name}.tar.xz").read_bytes())
+        subprocess.run(["tar", "-C", self.work, "-x", "--no-same-owner", "--warning=no-timestamp"], input=tar, check=True)
+        self.restore_external_state(json.loads((self.work / "external.json").read_text()))
+        self.set_clock(moment)
 
     def preload(self):
         library = self.work / "preload.so"
@@ -125,9 +150,9 @@ class Deployment(Cluster):
             raise Failure(f"{self[0].weir} does not load {library}, and would use ports that are not reserved: {probe.stderr}")
         firsts = [node.port for node in self.members] + [free_ports(2) for _ in range(NODES_MAX - len(self.members))]
         ports = [*(first + i for first in firsts for i in (0, 1)), self.database.port, self.webhook.server_port]
-        ports += [self.mirror_source.port, self.mirror_source.port + 1]
+        ports += [self.mirror_peer.port, self.mirror_peer.port + 1, *self.further_ports()]
         variables |= {"FIXTURE_CLOCK": str(self.work / "clock"), "FIXTURE_PORTS": " ".join(map(str, ports))}
-        for node in [*self.members, self.mirror_source]:
+        for node in [*self.members, self.mirror_peer]:
             node.environment |= variables
             node.server_environment |= variables
 

@@ -57,33 +57,40 @@ def delete_records(node, topics, compacted):
         assert not node.sink_records(topic), topic
 
 
+def save_external_state(deployment):
+    (deployment.work / "external.json").write_text(json.dumps(deployment.external_state()))
+
+
 def crash(deployment):
     """Kills all nodes at the same moment, and saves what the systems around them have received."""
     for member in deployment.members:
         member.pause()
     for member in deployment.members:
         member.kill()
-    external = {"messages": deployment.messages(), "sink_tables": deployment.database.dump_sink_tables()}
-    (deployment.work / "external.json").write_text(json.dumps(external))
+    save_external_state(deployment)
 
 
-def pack(deployment, name, folders):
+def pack(deployment, name, folders, *tar_options):
     """Omits weir-spare, which only reserves disk space with random bytes."""
-    options = ["--exclude=weir-spare", "--sparse", "--sort=name", "--owner=0", "--group=0", "--numeric-owner"]
+    options = [*tar_options, "--exclude=weir-spare", "--sparse", "--sort=name", "--owner=0", "--group=0", "--numeric-owner"]
     tar = subprocess.check_output(["tar", "-C", deployment.work, *options, "-c", *folders, "external.json"])
     (deployment.folder / f"{name}.tar.xz").write_bytes(lzma.compress(tar, preset=9))
     for text in (deployment.work.name, str(deployment.folder), deployment[0].weir):
         assert text.encode() not in tar, f"{name} contains {text}"
 
 
-def generate(usage, deployment_class, create, write_expected, write_archive):
-    """The command line of a generator."""
-    node_counts = {"expected": 1, "node": 1, "cluster": 3}
+def generate(usage, deployment_class, create, write_expected, write_archive, derived=None):
+    """The command line of a generator. `derived` has a function for each archive that one node writes from another archive."""
+    derived = derived or {}
+    node_counts = {"expected": 1, "node": 1, "cluster": 3} | dict.fromkeys(derived, 1)
     weir, *names = sys.argv[1:] or [None]
     if weir is None or not set(names) <= set(node_counts):
         sys.exit(usage)
     for name in names or node_counts:
         with deployment_class(node_counts[name], weir) as deployment:
+            if name in derived:
+                derived[name](deployment)
+                continue
             create(deployment)
             if name == "expected":
                 write_expected(deployment)

@@ -14,12 +14,13 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { kFirstPort = 19000, kPortCount = 10, kUnconfiguredStatus = 97 };
+enum { kFirstPort = 19000, kPortsMax = 16, kUnconfiguredStatus = 97 };
 static const char kLake[] = "/proc/self/cwd/lake";
 
 static const volatile int64_t* clock_shift;
-static uint16_t stored_ports[kPortCount];
-static uint16_t real_ports[kPortCount];
+static uint16_t stored_ports[kPortsMax];
+static uint16_t real_ports[kPortsMax];
+static int port_count;
 
 __attribute__((constructor)) static void configure(void) {
   const char* const path = getenv("FIXTURE_CLOCK");
@@ -29,9 +30,10 @@ __attribute__((constructor)) static void configure(void) {
   clock_shift = mmap(NULL, sizeof *clock_shift, PROT_READ, MAP_SHARED, fd, 0);
   if (clock_shift == MAP_FAILED) _exit(kUnconfiguredStatus);
   close(fd);
-  for (int i = 0; i < kPortCount; ++i) {
-    stored_ports[i] = htons(kFirstPort + i);
-    real_ports[i] = htons(strtol(ports, &ports, 10));
+  for (; *ports != '\0'; ++port_count) {
+    if (port_count == kPortsMax) _exit(kUnconfiguredStatus);
+    stored_ports[port_count] = htons(kFirstPort + port_count);
+    real_ports[port_count] = htons(strtol(ports, &ports, 10));
   }
 }
 
@@ -45,7 +47,7 @@ int clock_gettime(clockid_t clock, struct timespec* time) {
 // The port has the same offset in IPv4 and IPv6 addresses.
 static void translate(struct sockaddr_in* address, const uint16_t* from, const uint16_t* to) {
   if (address->sin_family != AF_INET && address->sin_family != AF_INET6) return;
-  for (int i = 0; i < kPortCount; ++i) {
+  for (int i = 0; i < port_count; ++i) {
     if (address->sin_port == from[i]) address->sin_port = to[i];
   }
 }
