@@ -8,3 +8,4 @@ weir_add_test(released_sql_plans quick released COMMAND ${PYTHON3} ${here}/sql/p
 weir_add_python_tests(released_a1ebaf20 quick released FOLDER a1ebaf20)
 weir_add_python_tests(released_25575033 ci released FOLDER 25575033)
 weir_add_python_tests(long_released_25575033 full released FOLDER 25575033 ENVIRONMENT WEIR_LONG=1 ONLY edits)
+weir_add_python_tests(released_415e88dc ci released FOLDER 415e88dc)
