@@ -32,6 +32,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   add_compile_options(-Wno-missing-field-initializers)
   # A batch includes its source files, so GCC mistakes them for headers that use an anonymous namespace.
   add_compile_options(-Wno-subobject-linkage)
+  # After inlining, GCC reports the inactive member of a std::optional or a std::expected.
+  add_compile_options(-Wno-maybe-uninitialized)
   add_compile_options(--param=ggc-min-heapsize=1048576)  # KiB; collecting garbage in a smaller heap only costs time
 else()
   add_compile_options(-Wno-missing-designated-field-initializers)

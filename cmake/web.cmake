@@ -1,18 +1,18 @@
 # Builds the web console (web/) with npm and Vite in the build directory, and embeds the result in the program as the table of
 # src/weir/console/assets.h. It runs only if web/ has changed, and needs no network once the npm packages are installed.
-option(WEIR_WEB "embed the web console in the program (needs nodejs and npm)" ON)
+option(WEIR_WEB "embed the web console in the program (needs Node.js)" ON)
 
 set(WEIR_WEB_SOURCE ${CMAKE_SOURCE_DIR}/web)
 set(WEIR_WEB_DIR ${CMAKE_BINARY_DIR}/web)
-set(WEIR_WEB_NODE_MIN 18.19)
+set(WEIR_WEB_NODE_MIN 26)
 set(WEIR_WEB_TABLE ${CMAKE_BINARY_DIR}/generated/console/built_assets.cc)
 set(WEIR_WEB_BYTES ${CMAKE_BINARY_DIR}/generated/console/built_assets.bin)
 
 function(weir_find_web_tools)
-  find_program(WEIR_NODE NAMES node nodejs)
+  find_program(WEIR_NODE node)
   find_program(WEIR_NPM npm)
   if(NOT WEIR_NODE OR NOT WEIR_NPM)
-    message(FATAL_ERROR "Building the web console requires node and npm: install the packages nodejs and npm, or configure with -DWEIR_WEB=OFF")
+    message(FATAL_ERROR "Building the web console requires Node.js ${WEIR_WEB_NODE_MIN} with npm: install it, or configure with -DWEIR_WEB=OFF")
   endif()
   execute_process(COMMAND ${WEIR_NODE} --version OUTPUT_VARIABLE version OUTPUT_STRIP_TRAILING_WHITESPACE)
   string(REPLACE "v" "" version "${version}")

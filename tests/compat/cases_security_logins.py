@@ -101,7 +101,7 @@ def is_served(connection):
     """Whether an ordinary request gets a response. If not, the connection was closed."""
     try:
         return connection.call("ListGroups", 4, {"StatesFilter": []})["ErrorCode"] == 0
-    except (OSError, wire.Closed):
+    except OSError, wire.Closed:
         return False
 
 

@@ -68,8 +68,10 @@ def sql_grafana(t):
     psql(t, "-q", "-v", "ON_ERROR_STOP=1", input=views)
     try:
         t.until(
-            lambda: rows("SELECT count(*) FROM views_per_user, all_carts") == ["3"]
-            and rows("SELECT sum(purchases) FROM flow") == ["1"]
+            lambda: (
+                rows("SELECT count(*) FROM views_per_user, all_carts") == ["3"]
+                and rows("SELECT sum(purchases) FROM flow") == ["1"]
+            )
         )
         assert rows("SELECT current_setting('server_version_num')::int/100 AS version") == ["1500"]
         assert rows("SELECT extversion FROM pg_extension WHERE extname = 'timescaledb'") == []

@@ -24,7 +24,7 @@ class CompileTimesTest(unittest.TestCase):
         self.assertIn("no compile times", report(self.build)[0])
         output = self.build / "CMakeFiles/weir_base.dir/a.o"
         output.parent.mkdir(parents=True)
-        command = [Path(__file__).with_name("time-compiler"), "g++", "-x", "c++", "-c", "-", "-o", output]
+        command = [str(Path(__file__).with_name("time-compiler")), "g++", "-x", "c++", "-c", "-", "-o", str(output)]
         environment = os.environ | {"WEIR_COMPILE_TIMES": str(self.times)}
         done = subprocess.run(command, input="#error bad", env=environment, capture_output=True, text=True, check=False)
         self.assertEqual((done.returncode, "#error bad" in done.stderr), (1, True))

@@ -31,7 +31,7 @@ class ByteCursor {
   template <typename T>
   T number(size_t bytes = sizeof(T)) {
     T value = 0;
-    std::ranges::copy(take(bytes), reinterpret_cast<char*>(&value));
+    take(bytes).copy(reinterpret_cast<char*>(&value), sizeof(T));
     return value;
   }
   // A length of four bytes, and that many bytes.
