@@ -40,7 +40,7 @@ endforeach()
 function(weir_set_level target level)
   if(level AND level IN_LIST WEIR_REDUCED_LEVELS)
     target_compile_options(${target} PRIVATE ${level})
-    # Line tables take 6 % of the time. Profiles need them on the data paths, and the reports of sanitizers everywhere.
+    # Line tables take time. Profiles need them on the data paths, and the reports of sanitizers everywhere.
     if(NOT WEIR_SANITIZE)
       target_compile_options(${target} PRIVATE -g0)
     endif()

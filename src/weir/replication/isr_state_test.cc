@@ -24,9 +24,9 @@ struct LeaderOfThree {
   }
   LeaderView view() const { return {followers, eligible, epoch_start, end, durable_end, high_watermark, flush, now}; }
   std::vector<BrokerId> proposed() {
-    last = isr_state.propose(view());
     std::vector<BrokerId> isr;
-    if (last) {
+    if (const auto proposal = isr_state.propose(view())) {
+      last = proposal;
       for (const IsrMember& member : last->isr) isr.push_back(member.id);
     }
     return isr;

@@ -5,6 +5,7 @@
 // Format: see history_file.h.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>

@@ -44,7 +44,8 @@ std::string select_from(const std::string& relation, const columnar::Schema& sch
 // Reads the topic of a sink as a consumer would: every record, or the latest of each key.
 Output sink_output(const streams::SinkDefinition& sink, const std::string& format) {
   const bool is_line = format == "csv" || format == "text";
-  const columnar::Schema schema = is_line ? columnar::Schema{{{"_value", {columnar::TypeKind::kText}}}} : *sink.plan->schema;
+  const columnar::Schema line_schema{{{"_value", {columnar::TypeKind::kText}}}};
+  const columnar::Schema& schema = is_line ? line_schema : *sink.plan->schema;
   const bool has_events = format == "debezium";
   const std::string reader = "output of " + sink.name;
   // The fields are nested in a change event, and may have the names of metadata columns, so the value is read as a whole.

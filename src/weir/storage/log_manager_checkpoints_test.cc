@@ -29,7 +29,8 @@ Task<void> replace_meanwhile(runtime::Environment* env, std::string dir) {
   EXPECT_TRUE(manager && co_await (*manager)->load());
   std::vector<LogManager::NewLog> wanted;
   for (int i = 0; i < kLogs; ++i) wanted.push_back({"orders", PartitionIndex(i), Uuid{5, 6}, {.flush_on_ack = true}});
-  for (const auto& log : co_await (*manager)->create_logs(std::move(wanted))) EXPECT_TRUE(log);
+  const auto logs = co_await (*manager)->create_logs(std::move(wanted));
+  for (const auto& log : logs) EXPECT_TRUE(log);
   for (int before = 0; before <= kStepsMax; ++before) {
     const PartitionIndex replaced(kLogs + before);   // one of which no checkpoint speaks yet
     const auto created = co_await (*manager)->create_log("orders", replaced, Uuid{6, 6}, {.flush_on_ack = true});

@@ -65,6 +65,7 @@ inline std::vector<BrokerId> brokers_of(const Ids& ids) {
   for (const int32_t id : ids) brokers.push_back(BrokerId(id));
   return brokers;
 }
+inline std::vector<BrokerId> brokers_of(std::initializer_list<int32_t> ids) { return brokers_of(Ids(ids)); }
 inline std::optional<std::vector<BrokerId>> brokers_of(const std::optional<Ids>& ids) {
   return ids ? std::optional(brokers_of(*ids)) : std::nullopt;
 }

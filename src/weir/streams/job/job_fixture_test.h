@@ -98,7 +98,7 @@ class JobWorld {
  public:
   explicit JobWorld(uint64_t seed = 1)
       : world(seed, quiet()), broker(world.add_node("broker")), machine(world.add_node("job")), server(broker) {}
-  ~JobWorld() { stop(); }
+  ~JobWorld() { (void)stop(); }
 
   static runtime::SimOptions quiet() {
     runtime::SimOptions options;
