@@ -48,6 +48,7 @@ endif()
 if(WEIR_SANITIZE)
   add_compile_options(-fsanitize=${WEIR_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${WEIR_SANITIZE})
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)  # finds what the sanitizers miss, such as reading an empty std::optional
 endif()
 if(WEIR_PLANTED_BUG)
   add_compile_definitions(WEIR_PLANTED_${WEIR_PLANTED_BUG})

@@ -114,6 +114,7 @@ class RandomPlan {
   PlanPtr any_join(const PlanPtr& left, const PlanPtr& source) {
     window_.reset();
     const PlanPtr right = random_.chance(50) ? source : group(source, {column(source, 0)}, {any_aggregate(source)});
+    if (right->schema->fields[0].type.kind != TypeKind::kBigint) return left;  // the planner gives both keys one type
     std::vector<JoinKey> keys;
     for (size_t i = 0; i < left->schema->fields.size(); ++i) {
       const TypeKind kind = left->schema->fields[i].type.kind;

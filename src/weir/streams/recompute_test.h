@@ -45,23 +45,23 @@ inline std::string identity(const Values& row) {
   return text;
 }
 
-inline Batch batch_of(const SchemaPtr& schema, const std::vector<PresentRow>& rows) {
-  columnar::BatchBuilder builder(schema);
-  for (const PresentRow& row : rows) {
-    for (size_t i = 0; i < row.values.size(); ++i) builder.column(i).add_value(row.values[i]);
-    builder.end_row();
-  }
-  return builder.finish();
-}
-
 // The value for each row; nullopt where evaluation fails.
-inline std::vector<std::optional<Value>> evaluate(const ExpressionPtr& expression, const Batch& batch) {
-  if (batch.rows == 0) return {};
-  columnar::RowErrors errors;
-  const columnar::ColumnPtr column = expression->evaluate(batch, nullptr, errors);
+inline std::vector<std::optional<Value>> evaluate(const ExpressionPtr& expression, const SchemaPtr& schema,
+                                                  const std::vector<PresentRow>& rows) {
   std::vector<std::optional<Value>> values;
-  for (uint32_t row = 0; row < batch.rows; ++row) values.emplace_back(column->value(row));
-  for (const columnar::RowError& error : errors) values[error.row].reset();
+  while (values.size() < rows.size()) {
+    const size_t first = values.size();
+    columnar::BatchBuilder builder(schema);
+    for (size_t row = first; row < rows.size() && !builder.is_full(); ++row) {
+      for (size_t i = 0; i < rows[row].values.size(); ++i) builder.column(i).add_value(rows[row].values[i]);
+      builder.end_row();
+    }
+    const Batch batch = builder.finish();
+    columnar::RowErrors errors;
+    const columnar::ColumnPtr column = expression->evaluate(batch, nullptr, errors);
+    for (uint32_t row = 0; row < batch.rows; ++row) values.emplace_back(column->value(row));
+    for (const columnar::RowError& error : errors) values[first + error.row].reset();
+  }
   return values;
 }
 inline bool is_true(const std::optional<Value>& value) {
@@ -104,7 +104,7 @@ inline std::optional<Value> sum_of(const Aggregate& aggregate, const std::vector
 // Returns nullopt if the aggregate cannot be computed.
 inline std::optional<Value> aggregate_of(const Aggregate& aggregate, const SchemaPtr& schema, std::vector<PresentRow> rows) {
   if (aggregate.filter) {
-    const auto passes = evaluate(aggregate.filter, batch_of(schema, rows));
+    const auto passes = evaluate(aggregate.filter, schema, rows);
     if (std::ranges::any_of(passes, [](const auto& pass) { return !pass; })) return std::nullopt;
     std::vector<PresentRow> kept;
     for (size_t i = 0; i < rows.size(); ++i) {
@@ -115,7 +115,7 @@ inline std::optional<Value> aggregate_of(const Aggregate& aggregate, const Schem
   if (aggregate.kind == AggregateKind::kCountRows) return Value{aggregate.type, static_cast<int64_t>(rows.size())};
   std::vector<Value> values;
   std::vector<std::string> seen;
-  for (const auto& value : evaluate(aggregate.argument, batch_of(schema, rows))) {
+  for (const auto& value : evaluate(aggregate.argument, schema, rows)) {
     if (!value) return std::nullopt;
     if (value->is_null()) continue;
     if (aggregate.is_distinct && std::ranges::find(seen, identity(*value)) != seen.end()) continue;
@@ -137,9 +137,8 @@ inline std::optional<Value> aggregate_of(const Aggregate& aggregate, const Schem
 inline std::vector<std::optional<Values>> evaluate_all(const std::vector<ExpressionPtr>& columns, const SchemaPtr& schema,
                                                        const std::vector<PresentRow>& rows) {
   std::vector<std::optional<Values>> result(rows.size(), Values());
-  const Batch batch = batch_of(schema, rows);
   for (const ExpressionPtr& column : columns) {
-    const auto values = evaluate(column, batch);
+    const auto values = evaluate(column, schema, rows);
     for (size_t i = 0; i < rows.size(); ++i) {
       if (!values[i]) result[i].reset();
       if (result[i]) result[i]->push_back(*values[i]);
@@ -152,7 +151,7 @@ inline Recomputed map_of(const PlanNode& plan, Recomputed input) {
   const SchemaPtr& schema = plan.inputs[0]->schema;
   Recomputed result{.rows = {}, .faults = input.faults, .late = input.late};
   if (plan.condition) {
-    const auto passes = evaluate(plan.condition, batch_of(schema, input.rows));
+    const auto passes = evaluate(plan.condition, schema, input.rows);
     for (const auto& pass : passes) result.faults += pass ? 0 : 1;
     size_t row = 0;
     std::erase_if(input.rows, [&](const PresentRow&) { return !is_true(passes[row++]); });
