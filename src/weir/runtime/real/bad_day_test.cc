@@ -230,10 +230,10 @@ TEST_F(BadDay, a_write_lost_in_write_back_fails_the_sync) {
   EXPECT_EQ(run([](Environment& env, std::string dir) -> Task<int> {
               failing_write_back.set(EDQUOT, 1);
               auto file = co_await file_of(env, dir + "/large", Bytes(kWriteBackBytes + 1));
-              for (int i = 0; i < 5000 && failing_write_back.bad > 0; ++i) co_await sleep_until(env.executor, env.executor.now() + 1ms);
+              for (int i = 0; i < 5000 && failing_write_back.bad > 0; ++i) (void)co_await sleep_until(env.executor, env.executor.now() + 1ms);
               EXPECT_EQ(failing_write_back.bad, 0);
               // Its answer comes to the loop a moment later.
-              for (int i = 0; i < 50; ++i) co_await sleep_until(env.executor, env.executor.now() + 1ms);
+              for (int i = 0; i < 50; ++i) (void)co_await sleep_until(env.executor, env.executor.now() + 1ms);
               for (int i = 0; i < 2; ++i) {
                 const Result<void> synced = co_await file->sync_data();
                 EXPECT_FALSE(synced);
@@ -322,7 +322,7 @@ TEST_F(BadDay, a_refused_write_back_is_no_failure) {
   EXPECT_EQ(run([](Environment& env, std::string dir) -> Task<int> {
               failing_write_back.set(ENOSYS, 1'000);
               const auto file = co_await file_of(env, dir + "/large", Bytes(kWriteBackBytes + 1));
-              for (int i = 0; i < 50; ++i) co_await sleep_until(env.executor, env.executor.now() + 1ms);
+              for (int i = 0; i < 50; ++i) (void)co_await sleep_until(env.executor, env.executor.now() + 1ms);
               const Result<void> synced = co_await file->sync_data();
               EXPECT_TRUE(synced);
               co_return 0;

@@ -126,7 +126,7 @@ TEST(RealNetwork, a_large_read_wakes_once_for_many_packets) {
                       for (int i = 0; i < kPieces; ++i) {
                         const Result<void> written = co_await stream->write_all({&part, 1});
                         EXPECT_TRUE(written);
-                        co_await sleep_until(env->executor, env->executor.now() + 1ms);
+                        (void)co_await sleep_until(env->executor, env->executor.now() + 1ms);
                       }
                     },
                     &env, pair.client.get());
@@ -159,11 +159,11 @@ TEST(RealNetwork, a_large_read_is_ended_by_the_end) {
                 TaskGroup group(env.executor);
                 group.spawn(
                     [](Environment* env, Stream* stream) -> Task<void> {
-                      co_await sleep_until(env->executor, env->executor.now() + 5ms);  // the read waits, with its mark set
+                      (void)co_await sleep_until(env->executor, env->executor.now() + 5ms);  // the read waits, with its mark set
                       const ByteView part = as_bytes("part");
                       const Result<void> written = co_await stream->write_all({&part, 1});
                       EXPECT_TRUE(written);
-                      co_await sleep_until(env->executor, env->executor.now() + 5ms);
+                      (void)co_await sleep_until(env->executor, env->executor.now() + 5ms);
                       stream->close();  // a reset where bytes are unread
                     },
                     &env, pair.client.get());
@@ -199,7 +199,7 @@ TEST(RealNetwork, end_and_reset_are_told_apart) {
               Pair resets = co_await connected(env);
               const Result<void> unread = co_await resets.server->write_all({&bye, 1});
               EXPECT_TRUE(unread);
-              co_await sleep_until(env.executor, env.executor.now() + 5ms);
+              (void)co_await sleep_until(env.executor, env.executor.now() + 5ms);
               resets.client->close();  // with a byte unread: the kernel answers with a reset
               const Result<size_t> reset = co_await resets.server->read_some(buffer);
               EXPECT_FALSE(reset);

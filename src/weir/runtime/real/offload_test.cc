@@ -42,7 +42,7 @@ TEST(RealOffload, jobs_that_come_together_run_together) {
   process.run([](Environment& env) -> Task<int> {
     const int warm = co_await env.offload.run(env.executor, [] { return 1; });  // leaves one idle thread
     EXPECT_EQ(warm, 1);
-    co_await sleep_until(env.executor, env.executor.now() + 20ms);
+    (void)co_await sleep_until(env.executor, env.executor.now() + 20ms);
     Gate gate(2);
     int met = 0;
     TaskGroup group(env.executor);
