@@ -66,7 +66,8 @@ class CatalogLogin(MemoryStoreTest):
         if b"add-snapshot" in body and self.commit_faults:
             return self.commit_faults.pop(), ""
         self.renewals += "snapshots=refs" in request.path
-        request.path = request.path.replace(f"/api/v1/{PREFIX}/", "/v1/")
+        # The stub announces no separator for namespaces, so the default applies. Apache's catalog accepts only its own.
+        request.path = request.path.replace(f"/api/v1/{PREFIX}/", "/v1/").replace("%1F", "%2E")
         status, response = forward(self.catalog.url, request, body)
         result = json.loads(response.decode().replace(f"file://{self.catalog.warehouse}", "s3a://lake"))
         if metadata := result.get("metadata"):
