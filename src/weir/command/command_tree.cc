@@ -67,6 +67,7 @@ std::string command_path(const CLI::App* app) {
 
 const CLI::App& selected_command(const CLI::App& app) {
   const std::vector<CLI::App*> chosen = app.get_subcommands();
+  // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): a command is never a temporary
   return chosen.empty() ? app : selected_command(*chosen.front());
 }
 
