@@ -65,11 +65,9 @@ if(CCACHE)
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER WEIR_COMPILE_TIMES=compile-times.txt CCACHE_PATH=${CMAKE_SOURCE_DIR}/tools/dev CCACHE_PREFIX=time-compiler
     CCACHE_NOHASHDIR=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} ${CCACHE})
 endif()
-find_program(LLD NAMES ld.lld-22 ld.lld)
+find_program(LLD ld.lld)
 if(LLD)
-  # GCC finds the linker only by the name ld.lld, which it has in LLVM's own directory.
-  file(REAL_PATH ${LLD} lld_directory)
-  cmake_path(GET lld_directory PARENT_PATH lld_directory)
+  cmake_path(GET LLD PARENT_PATH lld_directory)
   add_link_options(-B${lld_directory} -fuse-ld=lld)
 endif()
 add_compile_options(-ffunction-sections)  # lets the linker drop unused functions

@@ -23,6 +23,8 @@ elseif(WEIR_PROFILE_USE)
     string(SHA256 checksum ${checksum}${file_checksum})
   endforeach()
   set(WEIR_PROFILE_FLAGS "-fprofile-use=${WEIR_PROFILE_USE}" -fprofile-prefix-path=${CMAKE_BINARY_DIR} -DWEIR_PROFILE_${checksum})
+  # Some of GCC's warnings depend on inlining, and so on a profile that differs between builds. The other presets check these files.
+  list(APPEND WEIR_PROFILE_FLAGS -Wno-error -Werror=missing-profile -Werror=coverage-mismatch)
   # Threads increment the counters without synchronization.
   list(APPEND WEIR_PROFILE_FLAGS -fprofile-correction)
   # Code that is rare in training can be frequent for a user, so it is not optimized for size. The broker runs per request, and would

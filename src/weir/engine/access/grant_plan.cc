@@ -1,6 +1,7 @@
 #include "weir/engine/access/grant_plan.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <span>
 #include <tuple>
@@ -260,11 +261,13 @@ std::vector<SampledRow> role_rows(const Acls& acls) {
 }
 
 std::vector<SampledRow> grant_rows(const Acls& acls) {
-  std::vector<AclBinding> sorted(acls.begin(), acls.end());
-  std::ranges::sort(sorted, {}, [](const AclBinding& acl) { return std::tie(acl.principal, acl); });
+  std::vector<std::reference_wrapper<const AclBinding>> grants;
+  for (const AclBinding& acl : acls) {
+    if (role_of_acl(acl).empty()) grants.emplace_back(acl);
+  }
+  std::ranges::sort(grants, {}, [](const AclBinding& acl) { return std::tie(acl.principal, acl); });
   std::vector<SampledRow> rows;
-  for (const AclBinding& acl : sorted) {
-    if (!role_of_acl(acl).empty()) continue;
+  for (const AclBinding& acl : grants) {
     const auth::Principal grantee = auth::Principal::parse(acl.principal);
     SampledRow& row = rows.emplace_back().text(ascii_lower(grantee.type)).text(grantee.name);
     row.text(acl_code_name(kAclResourceNames, acl.resource_type)).text(acl.resource).boolean(acl.pattern_type == kAclPrefixed);
