@@ -4,7 +4,13 @@ if(NOT WEIR_GCC)
   message(FATAL_ERROR "Weir needs GCC 16 or newer, as g++ or g++-16 in PATH: see docs/installation.md")
 endif()
 set(CMAKE_CXX_COMPILER ${WEIR_GCC})
-set(CMAKE_CXX_FLAGS_INIT --sysroot=/)  # conda-forge's GCC would otherwise ignore the system's libraries
+
+# conda-forge's GCC has its own system directories. ccache makes the option a relative path, so clones at different depths would not
+# share objects if it were always given.
+execute_process(COMMAND ${WEIR_GCC} -print-sysroot OUTPUT_VARIABLE sysroot OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(NOT sysroot MATCHES "^/?$")
+  set(CMAKE_CXX_FLAGS_INIT --sysroot=/)
+endif()
 
 # A GCC outside the system's directories has a newer libstdc++ than the one that the loader finds.
 execute_process(COMMAND ${WEIR_GCC} -print-file-name=libstdc++.so.6 OUTPUT_VARIABLE WEIR_GCC_RUNTIME OUTPUT_STRIP_TRAILING_WHITESPACE)
