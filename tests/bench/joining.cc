@@ -201,8 +201,9 @@ void join(const Place& place, const Crowd& crowd) {
     const int wait_ms = due.empty() ? 100 : static_cast<int>((due.top().first - now) / 1'000'000 + 1);
     const int ready = epoll_wait(poll, events, 256, wait_ms);
     for (int i = 0; i < ready; ++i) {
-      const std::int32_t next_ms = members[events[i].data.u64].take_answer();
-      due.emplace(now_ns() + static_cast<std::uint64_t>(next_ms) * 1'000'000, events[i].data.u64);
+      const std::size_t member = events[i].data.u64;
+      const std::int32_t next_ms = members[member].take_answer();
+      due.emplace(now_ns() + static_cast<std::uint64_t>(next_ms) * 1'000'000, member);
     }
   }
   std::printf("members %zu ms %.0f heartbeats %zu\n", count, static_cast<double>(now_ns() - begin) / 1e6, beats);
