@@ -203,7 +203,8 @@ class HttpSink(NodeTest):
             return {item["id"] for item in operations[start + 1 :]}
 
         def warns():
-            return "kept the rows from before a recovery" in str(self.node.objects()["out"]["connector"]["warnings"])
+            warnings = str(self.node.objects()["out"]["connector"]["warnings"])
+            return "kept the rows from before a recovery" in warnings and "ALTER SINK ... REBUILD" in warnings
 
         self.eventually(keys, {1})
         backup = self.node.work / "backup"

@@ -140,9 +140,10 @@ Status ConnectorSinkWriter::status() const {
                     outbox.missed_offsets()));
   }
   if (outbox.keeps_other_rows()) {
-    status.warnings.emplace_back(
-        "its target has kept the rows from before a recovery, so it may differ from the result; to replace them, drop the sink "
-        "and create it again");
+    status.warnings.push_back(
+        fmt::format("its target has kept the rows from before a recovery, so it may differ from the result; {}",
+                    sink_.definition().connector->stores_progress() ? "to replace them, drop the sink and create it again"
+                                                                    : "ALTER SINK ... REBUILD sends all rows again"));
   }
   if (!connector_warning_.empty()) status.warnings.push_back(connector_warning_);
   return status;
