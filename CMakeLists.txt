@@ -5,7 +5,7 @@ project(weir VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "Kafka-compatible streaming
 set(oldest_GNU 16)
 set(oldest_Clang 22)
 if(NOT CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_CXX_COMPILER_ID}}" OR NOT oldest_${CMAKE_CXX_COMPILER_ID})
-  message(FATAL_ERROR "Weir needs GCC 16, or clang 22 for sanitizers, but this is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}.\n"
+  message(FATAL_ERROR "Weir needs GCC 16, or clang 22 for packages and sanitizers, but this is ${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}.\n"
     "Use './dev build', or 'cmake --preset release'.")
 endif()
 

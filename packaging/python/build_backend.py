@@ -1,4 +1,4 @@
-"""The PEP 517 backend: builds the wheel like ./dev package, but installs no system package and records no profile.
+"""The PEP 517 backend: builds the wheel like ./dev package, but with GCC, without a profile, and installing no system package.
 
 A frontend calls the hooks in the root of the repository.
 """
@@ -50,7 +50,7 @@ def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: o
 
 def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: str | None = None) -> str:
     _check_build_packages()
-    _run("cmake", "--preset", "package", "-B", "build/wheel", "-DWEIR_PROFILE_USE=")
+    _run("cmake", "--preset", "package", "-B", "build/wheel", "--toolchain", "cmake/gcc.cmake", "-DWEIR_PROFILE_USE=")
     _run("cmake", "--build", "build/wheel", "--target", "weir")
     with tempfile.TemporaryDirectory() as folder:
         _run("packaging/make-packages", "--only", "wheel", "build/wheel/weir", folder)

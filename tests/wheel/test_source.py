@@ -28,6 +28,6 @@ class Source(unittest.TestCase):
         with zipfile.ZipFile(built_wheel()) as wheel:
             names = [name for name in wheel.namelist() if not name.endswith("/RECORD")]  # pip rewrites it
             different = [name for name in names if wheel.read(name) != (installed / name).read_bytes()]
-        # Only ./dev package compiles the program with a profile.
+        # Only ./dev package compiles the program with clang and a profile.
         different = [name for name in different if not name.endswith("/bin/weir")]
         self.assertEqual(different, [], "were the packages built from the last commit, without uncommitted changes?")
