@@ -131,15 +131,20 @@ def streams_groups_tool(t):
 SMOKE_TOPICS = "echo data min min-suppressed min-raw max sum sws-raw sws-suppressed dif cnt avg wcnt tagg fk".split()
 
 
-def streams_smoke(t, disturb, guarantee="at_least_once", protocol="classic"):
-    """What the driver of Kafka Streams' smoke test printed. `disturb`: after so many seconds the broker stops (False) or is killed
-    (True), another instance of the application joins ("join"), or the oldest is killed ("app"); there is always one."""
+def delete_smoke_topics(t):
+    """Kafka's drivers have fixed topic names, so an earlier case on this broker may have created them."""
     def known():
         return [topic["Name"] for topic in t.call("Metadata", 12, {"Topics": None})["Topics"]
                 if topic["Name"] in SMOKE_TOPICS or topic["Name"].startswith("SmokeTest-")]
-    for name in known():        # of a run before this one
+    for name in known():
         t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name}]})
     t.until(lambda: not known())
+
+
+def streams_smoke(t, disturb, guarantee="at_least_once", protocol="classic"):
+    """What the driver of Kafka Streams' smoke test printed. `disturb`: after so many seconds the broker stops (False) or is killed
+    (True), another instance of the application joins ("join"), or the oldest is killed ("app"); there is always one."""
+    delete_smoke_topics(t)
     coordinator_ready(t, "SmokeTest")
     t.until(lambda: t.call("DeleteGroups", 2, {"GroupsNames": ["SmokeTest"]})["Results"][0]["ErrorCode"] in (0, 69))
     for topic in SMOKE_TOPICS:
@@ -212,6 +217,7 @@ def streams_eos_driver(t):
     """Kafka Streams' exactly-once system test: while its driver writes, one of two applications is killed and begun again, and the
     broker is killed; its verifier finds each result once, and none of a transaction that did not end."""
     need_transactions(t)
+    delete_smoke_topics(t)
     # the application insists on three replicas where it makes a topic itself
     states = [f"EosTest-KSTREAM-AGGREGATE-STATE-STORE-{number:010}-changelog" for number in (3, 7, 14, 18)]
     for topic in [*states, *"data echo min sum repartition max cnt".split()]:
