@@ -59,6 +59,23 @@ void apply_errors(const AddPartitionsToTxnResponse& response, const TransactionC
   }
 }
 
+// Nullopt if the transaction is already open in the partition.
+std::optional<storage::TransactionGuard> current_guard(const TransactionClient& client, const VerifiedPartition& one,
+                                                       TimestampMs now) {
+  const storage::TransactionOpening opening{.producer_id = client.producer_id,
+                                            .producer_epoch = client.producer_epoch,
+                                            .base_sequence = one.base_sequence,
+                                            .begins_at_zero = client.adds_partitions};
+  return one.partition->log().guard_transaction(opening, now);
+}
+
+// A client that adds partitions implicitly does not wait for the markers of its previous transaction. One of them can arrive
+// after the guard was taken, and before the coordinator decides.
+bool is_overtaken_by_marker(const TransactionClient& client, const VerifiedPartition& one, TimestampMs now) {
+  return client.adds_partitions && one.error == ErrorCode::kNone &&
+         current_guard(client, one, now).value_or(one.guard) != one.guard;
+}
+
 bool awaits_markers(const std::vector<VerifiedPartition*>& partitions) {
   return std::ranges::find(partitions, ErrorCode::kConcurrentTransactions, &VerifiedPartition::error) != partitions.end();
 }
@@ -79,11 +96,7 @@ std::vector<VerifiedPartition*> TxnVerifier::acquire_guards(const TransactionCli
                                                             std::vector<VerifiedPartition>& partitions) const {
   std::vector<VerifiedPartition*> pending;
   for (VerifiedPartition& one : partitions) {
-    const storage::TransactionOpening opening{.producer_id = client.producer_id,
-                                              .producer_epoch = client.producer_epoch,
-                                              .base_sequence = one.base_sequence,
-                                              .begins_at_zero = client.adds_partitions};
-    const auto guard = one.partition->log().guard_transaction(opening, environment_.clock.wall_ms());
+    const auto guard = current_guard(client, one, environment_.clock.wall_ms());
     one.guard = guard.value_or(storage::TransactionGuard::kNone);
     one.error = ErrorCode::kNone;
     if (guard) pending.push_back(&one);
@@ -113,6 +126,7 @@ Task<void> TxnVerifier::verify(TransactionClient client, std::vector<VerifiedPar
     const Result<void> sent = co_await send_request(client, pending, patience);
     for (VerifiedPartition* one : pending) {
       if (!sent) one->error = sent.error().code();
+      if (is_overtaken_by_marker(client, *one, environment_.clock.wall_ms())) one->error = ErrorCode::kConcurrentTransactions;
     }
     if (!awaits_markers(pending) || executor.now() >= latest || patience.stop.stop_requested()) co_return;
     const Deadline next = Deadline::at(std::min(latest, executor.now() + pause));

@@ -206,6 +206,20 @@ TEST_F(TransactionPartition, a_batch_after_the_marker_is_rejected) {
   EXPECT_EQ(read_committed().last_stable_offset, Offset(1));
 }
 
+// Property: in version 2, a batch begins the next transaction even if the previous one ends while the coordinator is being asked.
+// Fails if that marker invalidates the batch's guard, so that the producer gets INVALID_TXN_STATE.
+TEST_F(TransactionPartition, next_transaction_survives_a_marker_during_its_verification) {
+  begin_with_coordinator(4);
+  EXPECT_EQ(write("a", 0), ErrorCode::kNone);
+  coordinator_.delay = 40ms;
+  Wire wire = broker().connect();
+  wire.ask(batch_of("b", 0, 1), kProduceByName);
+  broker().world.run_for(20ms);
+  EXPECT_EQ(end(true, 1), ErrorCode::kNone);
+  EXPECT_EQ(produced(wire.answer<ProduceRequest>(kProduceByName)).error_code, ErrorCode::kNone);
+  EXPECT_EQ(read_committed().last_stable_offset, Offset(2));
+}
+
 // Property: the first batch after a commit waits for the previous transaction's markers, and no longer. Fails if the producer
 // must retry, or a marker does not wake the batch.
 TEST_F(TransactionPartition, next_transaction_begins_with_the_last_marker) {
