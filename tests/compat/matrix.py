@@ -14,6 +14,7 @@ import subprocess
 
 import cases_clients
 import harness
+import releases
 import session
 
 PAGE = os.path.join(harness.ROOT, "docs", "compatibility.md")
@@ -89,6 +90,11 @@ def part_of(case):
     return next(part for part in PARTS if part.pattern.match(case.name))
 
 
+def cases_of(part):
+    """Without the cases that need another release of Kafka."""
+    return [case for case in harness.CASES if part_of(case) is part and case.kafka in (releases.DEFAULT, releases.PEER_VERSION)]
+
+
 def commit(program):
     """What the broker says that it was built from."""
     said = subprocess.run([program, "--version"], stdout=subprocess.PIPE, text=True).stdout
@@ -101,7 +107,7 @@ def run(here, cases, folder):
     options = here.options
     totals = {"passed": 0, "failed": 0, "skipped": 0}
     for part in PARTS:
-        mine = [case for case in harness.CASES if part_of(case) is part]
+        mine = cases_of(part)
         wanted = [case for case in mine if case in cases]
         if not wanted or (options.part and part.name != options.part):
             continue
@@ -177,7 +183,7 @@ def write_table(folder):
     old = {tuple(entry.strip() for entry in line.split("|")[1:3]): line for line in table.splitlines()[2:] if line.startswith("|")}
     rows = []
     for part in PARTS:
-        names = [case.name for case in harness.CASES if part_of(case) is part]
+        names = [case.name for case in cases_of(part)]
         kept = session.read_json(os.path.join(folder, part.name + ".json"))
         row = row_of(part, kept, names)
         if not row:     # what was measured elsewhere or before stays
