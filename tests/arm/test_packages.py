@@ -1,6 +1,5 @@
 """The ARM64 packages in the emulated system."""
 
-import json
 import unittest
 
 import machine
@@ -26,7 +25,6 @@ class Packages(unittest.TestCase):
         script = f"""
             [[ $(getconf PAGESIZE) == {machine.PAGE_BYTES} ]]
             tar -C /opt -xf /share/weir-*.tar.gz
-            MALLOC_CONF=stats_print:true,stats_print_opts:Jmdablxe /opt/weir-*/bin/weir --version >/dev/null"""
-        output = machine.run(script, machine.tarball())
-        statistics, _ = json.JSONDecoder().raw_decode(output, output.index('{"jemalloc"'))
-        self.assertEqual(statistics["jemalloc"]["arenas"]["page"], LARGEST_PAGE_BYTES)
+            MALLOC_CONF=stats_print:true,stats_print_opts:Jmdablxe /opt/weir-*/bin/weir --version >/dev/null 2>/tmp/statistics
+            grep -o '"page":[0-9]*,' /tmp/statistics"""
+        self.assertIn(f'"page":{LARGEST_PAGE_BYTES},', machine.run(script, machine.tarball()))
