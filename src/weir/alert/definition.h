@@ -50,6 +50,7 @@ struct Definition {
   int64_t built_us = 0;                // the time of the statement that started its state; 0 if unknown
   std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_controls()
   std::vector<Withdrawal> withdrawals = {};
+  int64_t resent_us = 0;         // the time of its last RESEND, or 0
   uint64_t message_tag = 0;      // part of its message IDs, unless it is 0
   std::string console_url = {};  // of the node that runs it, for {{alert.url}}
 };

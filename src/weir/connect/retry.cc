@@ -39,6 +39,7 @@ runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
   status_.last_error = message;
   status_.last_error_ms = env_.clock.wall_ms();
   ++status_.errors;
+  if (status_.failing_since_ms == 0) status_.failing_since_ms = status_.last_error_ms;
   if (!is_transient(error)) {
     status_.state = State::kFailed;
     env_.log.error("{} has stopped: {}", subject_, message);
@@ -55,6 +56,7 @@ runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
 void Retry::reset() {
   if (failures_ > 0) env_.log.info("{} has recovered", subject_);
   failures_ = 0;
+  status_.failing_since_ms = 0;
 }
 
 }  // namespace weir::connect

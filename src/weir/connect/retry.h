@@ -36,7 +36,7 @@ class Retry {
   // Records `error` in the status and the log. For a transient error it sets kRetrying, waits, and returns true. For a permanent
   // one it sets kFailed and returns false. After a stop request it returns false and records nothing.
   runtime::Task<bool> after_failure(Error error, runtime::StopToken stop);
-  // Restores the shortest delay. The caller sets the state.
+  // Restores the shortest delay, and ends the period of failures. The caller sets the state.
   void reset();
 
  private:

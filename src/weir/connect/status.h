@@ -35,6 +35,7 @@ struct Status {
   int64_t last_error_ms = 0;               // since 1970
   std::vector<std::string> warnings = {};  // conditions that need attention, such as retained WAL
   bool has_stopped_tables = false;         // sources; known only on the owner
+  int64_t failing_since_ms = 0;            // since when it has not worked, or has had rejected rows to retry; otherwise 0
 };
 
 }  // namespace weir::connect

@@ -117,6 +117,11 @@ struct SetPaused {
   std::string name;
   bool is_paused = true;
   std::optional<streams::ResumePosition> from = {};
+  bool keeps_rows = false;  // as in streams::ResumeRequest
+};
+// ALTER ... RESEND, of an alert or of a sink with a connector
+struct Resend {
+  std::string name;
 };
 struct ChangeVersion {
   std::string name;  // with kRevert and kDiscard, it may be a view that has only saved versions
@@ -230,7 +235,7 @@ struct Prepared {
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowStatus, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
                RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, CreateFunction, ShowJobs, MoveJob,
-               RestoreCatalog, ChangeVersion, ChangeWarnings, CreateSchema, AccessChange, CreateEndpoint>
+               RestoreCatalog, ChangeVersion, ChangeWarnings, CreateSchema, AccessChange, CreateEndpoint, Resend>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

@@ -20,6 +20,7 @@ struct ResumePosition {
 struct ResumeRequest {
   int64_t id = 0;  // positive. The dataflow stores it with its state, so a request never applies to a later gap
   std::optional<ResumePosition> from = {};
+  bool keeps_rows = false;  // KEEP ROWS: after a recovery, a sink may continue with the rows that its target has
   friend bool operator==(const ResumeRequest&, const ResumeRequest&) = default;
 };
 using ResumeRequests = std::map<std::string, ResumeRequest, std::less<>>;  // by dataflow

@@ -19,6 +19,7 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.previous = old.name == entry.name ? old.previous : std::nullopt;
   entry.pause = old.has_dropped_input() ? std::nullopt : old.pause;
   entry.resume = old.resume;
+  entry.resent_us = std::max(entry.resent_us, old.resent_us);
   entry.has_lost_state = old.has_lost_state;
   entry.history = old.history;
   entry.message_tag = old.message_tag;

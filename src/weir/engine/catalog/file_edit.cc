@@ -253,6 +253,14 @@ void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file)
   }
 }
 
+void apply_resends(const std::vector<sql::Prepared>& prepared, int64_t now_us, ObjectsFile& file) {
+  for (const sql::Prepared& one : prepared) {
+    const auto* const resend = one.is_skipped ? nullptr : std::get_if<sql::Resend>(&one.what);
+    const auto entry = resend == nullptr ? file.objects.end() : std::ranges::find(file.objects, resend->name, &ObjectEntry::name);
+    if (entry != file.objects.end()) entry->resent_us = std::max(now_us, entry->resent_us + 1);
+  }
+}
+
 bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file) {
   bool is_changed = false;
   for (ObjectEntry* const version : all_versions(file)) {

@@ -33,6 +33,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
 std::string resume_statement(const ObjectEntry& entry);
 std::string alter_statement(const ObjectEntry& entry, std::string_view action);
 void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file);
+void apply_resends(const std::vector<sql::Prepared>& prepared, int64_t now_us, ObjectsFile& file);
 // Pauses the objects of EngineOptions::crashed. Returns false if none of them exists.
 bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file);
 

@@ -117,6 +117,7 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     if (pinned.connector() != nullptr && dataflow.connector() != nullptr) {
       auto connector = std::make_shared<streams::ConnectorSinkDefinition>(*pinned.connector());
       connector->options = dataflow.connector()->options;
+      connector->on_rejection = dataflow.connector()->on_rejection;
       connector->dead_letter_topic = dataflow.connector()->dead_letter_topic;
       std::get<streams::SinkDefinition>(pinned.definition).connector = std::move(connector);
     }
@@ -136,6 +137,12 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     alert->silences = entry.silences;
     alert->withdrawals = entry.withdrawals;
     alert->message_tag = entry.message_tag;
+    alert->resent_us = entry.resent_us;
+  }
+  if (dataflow.connector() != nullptr && entry.resent_us != 0) {
+    auto connector = std::make_shared<streams::ConnectorSinkDefinition>(*dataflow.connector());
+    connector->resent_us = entry.resent_us;
+    std::get<streams::SinkDefinition>(dataflow.definition).connector = std::move(connector);
   }
   return dataflow;
 }

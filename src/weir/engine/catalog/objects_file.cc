@@ -85,6 +85,7 @@ Result<Pause> parse_pause(const codec::JsonValue& object) {
 
 void write_resume(const streams::ResumeRequest& request, codec::JsonWriter& json) {
   json.key("resume").begin_object().field("id", request.id);
+  if (request.keeps_rows) json.field("keeps_rows", true);
   if (request.from) {
     json.field("from", kResumePositionNames[static_cast<size_t>(request.from->kind)]).field("since_ms", request.from->since_ms);
     json.key("offsets").begin_array();
@@ -97,7 +98,7 @@ void write_resume(const streams::ResumeRequest& request, codec::JsonWriter& json
 
 Result<streams::ResumeRequest> parse_resume(const codec::JsonValue& object) {
   WEIR_TRY(const uint64_t id, number_field(object, "id"));
-  streams::ResumeRequest request{.id = static_cast<int64_t>(id)};
+  streams::ResumeRequest request{.id = static_cast<int64_t>(id), .keeps_rows = object.field("keeps_rows") != nullptr};
   if (object.field("from") == nullptr) return request;
   WEIR_TRY(const std::string from, text_field(object, "from"));
   const auto* const known = std::ranges::find(kResumePositionNames, from);
@@ -219,6 +220,7 @@ std::string entry_text(const ObjectEntry& entry) {
   write_version_fields(entry, json);
   write_acknowledgements(entry.acknowledgements, json);
   if (entry.has_lost_state) json.field("lost_state", true);
+  if (entry.resent_us != 0) json.field("resent", entry.resent_us);
   if (entry.resume) write_resume(*entry.resume, json);
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
@@ -261,6 +263,9 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   WEIR_CHECK(parse_silences(member_or_null(object, "silences"), entry.silences));
   if (object.field("message_tag") != nullptr) {
     WEIR_TRY(entry.message_tag, number_field(object, "message_tag"));
+  }
+  if (object.field("resent") != nullptr) {
+    WEIR_TRY(entry.resent_us, number_field(object, "resent"));
   }
   entry.has_lost_state = object.field("lost_state") != nullptr;
   if (const codec::JsonValue* const resume = object.field("resume")) {

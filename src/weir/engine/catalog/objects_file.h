@@ -135,6 +135,7 @@ struct ObjectEntry {
   std::vector<WarningAcknowledgement> acknowledgements = {};  // some may no longer apply
   bool has_lost_state = false;               // weir tier restore has brought it back, and it has not been rebuilt since
   std::optional<sql::SchemaLoad> load = {};  // how it was loaded
+  int64_t resent_us = 0;                     // the time of its last RESEND, or 0; its job may have applied it
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

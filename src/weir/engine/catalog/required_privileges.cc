@@ -225,6 +225,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       required.add(Permission::kAlter, snapshot->source);
     } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
       required.add(Permission::kAlter, pause->name);
+    } else if (const auto* const resend = std::get_if<sql::Resend>(&one.what)) {
+      required.add(Permission::kAlter, resend->name);
     } else if (const auto* const version = std::get_if<sql::ChangeVersion>(&one.what)) {
       // Each of these statements replaces results, like CREATE OR REPLACE.
       required.add(Permission::kDelete, version->name);

@@ -261,6 +261,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(check_withdrawn_firings(text.prepared, ServedFirings(deployment_)));
   const std::string user = caller->is_owner ? "" : caller->principal.text();
   WEIR_CO_CHECK(apply_silences(text.prepared, user, context_.env.clock.wall_ms() * 1000, rest.file));
+  apply_resends(text.prepared, context_.env.clock.wall_ms() * 1000, rest.file);
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   if (options.accepts) edit.accepted = defined;
   const WarningChange warnings{

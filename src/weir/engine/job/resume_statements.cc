@@ -195,7 +195,7 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
     if (!gaps) co_return fail(gaps.error().within("cannot resume " + subject));
     if (!is_stopped && gaps->empty() && !may_stop_at_target(context, stored)) continue;
     const int64_t now_us = context.engine.env.clock.wall_ms() * 1000;
-    entry->resume = {std::max(now_us, stored.resume ? stored.resume->id + 1 : 1), statement->from};
+    entry->resume = {std::max(now_us, stored.resume ? stored.resume->id + 1 : 1), statement->from, statement->keeps_rows};
     if (statement->from) chosen[stored.name] = *statement->from;
     // The reported positions of a running job may be outdated.
     for (size_t gap = 0; is_stopped && gap < gaps->size(); ++gap) {

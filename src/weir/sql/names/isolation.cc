@@ -29,7 +29,7 @@ bool affects_only_its_names(const Statement& statement, std::string_view schema)
                  CreateSourceStatement, CreateConnectorStatement, CreateTableStatement, CreateTableAsStatement,
                  CreateViewStatement, CreateSinkStatement, CreateAlertStatement, CreateIndexStatement, CreateDashboardStatement,
                  CreateFunctionStatement, InsertStatement, UpdateStatement, AlterTableStatement, CommentStatement, PauseStatement,
-                 VersionStatement, RefreshStatement, SilenceStatement, CreateEndpointStatement>();
+                 VersionStatement, RefreshStatement, SilenceStatement, CreateEndpointStatement, ResendStatement>();
 }
 
 class Isolation {

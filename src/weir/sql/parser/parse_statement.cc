@@ -56,8 +56,10 @@ bool is_at_pause(const TokenStream& in) {
   const std::span<const Token> ahead = in.rest();
   const auto end =
       std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";") || token.kind == TokenKind::kEnd; });
-  const auto is_resume_from = [](const Token& a, const Token& b) { return a.is_word("resume") && b.is_word("from"); };
-  if (std::adjacent_find(ahead.begin(), end, is_resume_from) != end) return true;
+  const auto has_clause = [](const Token& a, const Token& b) {
+    return a.is_word("resume") && (b.is_word("from") || b.is_word("keep"));
+  };
+  if (std::adjacent_find(ahead.begin(), end, has_clause) != end) return true;
   // "OWNER TO pause" names a user.
   return end - ahead.begin() > 2 && (end[-1].is_word("pause") || end[-1].is_word("resume")) && !end[-2].is_word("to");
 }
@@ -99,8 +101,22 @@ Result<Statement> parse_pause(TokenStream& in) {
   WEIR_TRY(change.name, parse_object_name(in, "a name"));
   change.is_resume = in.take_words("resume");
   if (!change.is_resume) WEIR_CHECK(in.expect_words("pause"));
+  if (change.is_resume && in.is_at("keep")) {
+    change.keep_rows = in.take().at;
+    WEIR_CHECK(in.expect_words("rows"));
+  }
   if (change.is_resume && in.take_words("from")) WEIR_CHECK(parse_resume_position(in, change));
   return Statement{.what = std::move(change)};
+}
+
+Result<Statement> parse_resend(TokenStream& in) {
+  in.take();
+  ResendStatement resend;
+  WEIR_TRY(resend.kind, parse_object_kind(in, false));
+  resend.if_exists = in.take_words("if exists");
+  WEIR_TRY(resend.name, parse_object_name(in, "a name"));
+  WEIR_CHECK(in.expect_words("resend"));
+  return Statement{.what = std::move(resend)};
 }
 
 Result<Statement> parse_alter_warning(TokenStream& in) {
@@ -117,14 +133,18 @@ Result<Statement> parse_alter_warning(TokenStream& in) {
 // By VersionAction.
 constexpr std::string_view kVersionActionWords[] = {"accept", "revert", "rebuild", "discard"};
 
-// The words are not reserved, so they may also name a column, a user or the object.
-std::optional<VersionAction> version_action_ahead(const TokenStream& in) {
-  if (!in.is_at("alter")) return std::nullopt;
+// Whether ALTER has this word after the name. The words are not reserved, so they may also name a column, a user or the object.
+bool is_at_alter_action(const TokenStream& in, std::string_view word) {
+  if (!in.is_at("alter")) return false;
   size_t at = in.peek(1).is_word("materialized") ? 3 : 2;
   if (in.peek(at).is_word("if") && in.peek(at + 1).is_word("exists")) at += 2;
   while (in.peek(at + 1).is_symbol(".")) at += 2;
+  return in.peek(at + 1).is_word(word);
+}
+
+std::optional<VersionAction> version_action_ahead(const TokenStream& in) {
   const auto* const word =
-      std::ranges::find_if(kVersionActionWords, [&](std::string_view one) { return in.peek(at + 1).is_word(one); });
+      std::ranges::find_if(kVersionActionWords, [&](std::string_view one) { return is_at_alter_action(in, one); });
   if (word == std::end(kVersionActionWords)) return std::nullopt;
   return static_cast<VersionAction>(word - std::begin(kVersionActionWords));
 }
@@ -348,6 +368,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.is_at("test") && in.peek(1).is_word("alert")) return parse_test_alert(in, state);
   if (is_at_rename(in)) return parse_rename(in);
   if (is_at_pause(in)) return parse_pause(in);
+  if (is_at_alter_action(in, "resend")) return parse_resend(in);
   if (const std::optional<VersionAction> action = version_action_ahead(in)) return parse_version_change(in, *action);
   if (is_at_owner_change(in)) return parse_owner_change(in);
   if (const UnsupportedSyntax* known = unsupported_statement(in.rest()))

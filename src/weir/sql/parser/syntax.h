@@ -296,6 +296,7 @@ struct PauseStatement {
   Identifier name;
   bool if_exists = false;
   bool is_resume = false;
+  std::optional<Span> keep_rows = {};   // RESUME KEEP ROWS
   std::optional<Identifier> from = {};  // RESUME FROM: "earliest", "latest" or a timestamp
   struct PartitionOffset {
     int32_t partition = 0;
@@ -303,6 +304,12 @@ struct PauseStatement {
     Span at;
   };
   std::vector<PartitionOffset> offsets = {};  // RESUME FROM OFFSETS
+};
+// ALTER ... RESEND
+struct ResendStatement {
+  std::string kind;  // as in DropStatement
+  Identifier name;
+  bool if_exists = false;
 };
 // ALTER ... ACCEPT, REVERT, REBUILD or DISCARD
 struct VersionStatement {
@@ -379,7 +386,7 @@ struct Statement {
                CreateIndexStatement, RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement,
                CommentStatement, CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement,
                CreateDashboardStatement, CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement,
-               AccessStatement, CreateEndpointStatement>
+               AccessStatement, CreateEndpointStatement, ResendStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

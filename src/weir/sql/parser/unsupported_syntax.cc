@@ -13,8 +13,8 @@ constexpr UnsupportedSyntax kStatements[] = {
     {"table", "TABLE is not supported", "use SELECT * FROM name"},
     {"drop stream", "DROP STREAM is ksqlDB syntax and is not supported", "use DROP SOURCE name", SqlState::kSyntaxError},
     {"alter",
-     "ALTER supports only the columns and keys of tables, RENAME TO, SET SCHEMA, OWNER TO, PAUSE, RESUME, ACCEPT, REVERT, "
-     "REBUILD, DISCARD, REFRESH and SNAPSHOT",
+     "ALTER supports only the columns and keys of tables, RENAME TO, SET SCHEMA, OWNER TO, PAUSE, RESUME, RESEND, ACCEPT, "
+     "REVERT, REBUILD, DISCARD, REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
     {"begin", "transactions are not supported", "statements sent in one request are applied together"},
     {"start", "transactions are not supported", "statements sent in one request are applied together"},

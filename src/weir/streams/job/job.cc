@@ -334,6 +334,8 @@ Task<Result<chain::LogTopic>> Job::write_state_to(chain::LogTopic topic, client:
 
 ReplicaStatus Job::replica_status() const { return state_->topic_log != nullptr ? state_->topic_log->status() : ReplicaStatus(); }
 
+bool Job::has_readers_of(uint64_t level) const { return state_->has_readers_of(level); }
+
 JobStatus Job::status(std::string_view dataflow) const {
   JobStatus status = state_->status(/*reuses_totals=*/true);
   const std::optional<size_t> number = state_->find_dataflow(dataflow);

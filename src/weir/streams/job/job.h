@@ -161,6 +161,8 @@ class Job {
   // Sink writers and dispatchers must have stopped.
   Task<Result<chain::LogTopic>> write_state_to(chain::LogTopic topic, client::Patience patience);
   ReplicaStatus replica_status() const;
+  // Whether every process that may take over the job can read state of this level; see JobOptions::reader_level.
+  bool has_readers_of(uint64_t level) const;
 
   JobStatus status() const;
   // The positions of a durable epoch. If the last stored epoch is not durable yet, they may be those that an earlier call saw.

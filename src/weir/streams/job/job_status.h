@@ -57,6 +57,7 @@ struct JobStatus {
   std::vector<InputWarning> input_warnings = {};  // set only by status(dataflow)
   uint64_t input_epoch = 0;                       // see InputControl
   std::vector<size_t> bad_columns = {};           // see SourceCounts
+  int64_t failing_since_ms = 0;                   // set by the engine: since when deliveries have been failing; otherwise 0
 };
 
 }  // namespace weir::streams

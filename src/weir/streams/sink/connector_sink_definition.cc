@@ -16,7 +16,8 @@ std::string ConnectorSinkDefinition::target_text() const {
 
 bool ConnectorSinkDefinition::has_same_options(const ConnectorSinkDefinition& other) const {
   const auto is_same = [](const ConnectorOption& a, const ConnectorOption& b) { return a.name == b.name && a.value == b.value; };
-  return dead_letter_topic == other.dead_letter_topic && std::ranges::equal(options.others, other.options.others, is_same);
+  return on_rejection == other.on_rejection && dead_letter_topic == other.dead_letter_topic &&
+         std::ranges::equal(options.others, other.options.others, is_same);
 }
 
 }  // namespace weir::streams

@@ -1,16 +1,22 @@
 // The part of a sink's definition that applies if it writes through a connector instead of to a topic.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "weir/streams/connector_options.h"
 
 namespace weir::streams {
 
+// The option on_error: what happens to a row that the target rejects.
+enum class OnRejection : uint8_t { kRetry, kStop, kDeadLetter };
+
 struct ConnectorSinkDefinition {
   ConnectorOptions options;       // without those that the binder reads: on_error, dead_letter_topic and the state options
-  std::string dead_letter_topic;  // empty if a rejected row stops the sink
-  bool is_append_only = false;    // the sink never updates or deletes a row; it then has no key
+  std::string dead_letter_topic;  // empty unless `on_rejection` is kDeadLetter
+  OnRejection on_rejection = OnRejection::kRetry;
+  int64_t resent_us = 0;        // the time of its last RESEND, or 0
+  bool is_append_only = false;  // the sink never updates or deletes a row; it then has no key
   // Each row derives from one source record, so a rebuilt sink can skip the records whose rows the target already has.
   bool can_resume = false;
 

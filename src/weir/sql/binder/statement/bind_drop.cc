@@ -20,6 +20,8 @@ namespace weir::sql {
 
 namespace {
 
+bool is_connector_sink(const Object& object) { return object.kind == ObjectKind::kSink && object.topic.empty(); }
+
 Result<std::optional<streams::ResumePosition>> bind_resume_position(const SourceText& text, const PauseStatement& statement) {
   using Kind = streams::ResumePosition::Kind;
   if (!statement.from && statement.offsets.empty()) return std::nullopt;
@@ -181,9 +183,21 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
                                  fmt::format("cannot pause or resume {} \"{}\"", name_of(object->kind), object->name),
                                  "only materialized views, sinks, alerts and connector sources can be paused and resumed");
   }
-  SetPaused change{statement.name.text, !statement.is_resume};
+  if (object != nullptr && statement.keep_rows && !is_connector_sink(*object))
+    return context.text.error_at(*statement.keep_rows, SqlState::kWrongObjectType, "KEEP ROWS requires a sink with a connector");
+  SetPaused change{.name = statement.name.text, .is_paused = !statement.is_resume, .keeps_rows = statement.keep_rows.has_value()};
   WEIR_TRY(change.from, bind_resume_position(context.text, statement));
   return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), std::move(change), object == nullptr};
+}
+
+Result<Prepared> bind_statement(const StatementContext& context, const ResendStatement& statement) {
+  WEIR_TRY(const ObjectPtr object, object_named(context, statement.name, statement.kind, statement.if_exists, "ALTER"));
+  if (object != nullptr && object->kind != ObjectKind::kAlert && !is_connector_sink(*object)) {
+    return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
+                                 fmt::format("cannot resend the output of {} \"{}\"", name_of(object->kind), object->name),
+                                 "RESEND applies to alerts, and to sinks with a connector");
+  }
+  return Prepared{fmt::format("ALTER {}", ascii_upper(statement.kind)), Resend{statement.name.text}, object == nullptr};
 }
 
 Result<Prepared> bind_statement(const StatementContext& /*context*/, const WarningStatement& statement) {

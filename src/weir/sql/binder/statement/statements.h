@@ -31,6 +31,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
 Result<Prepared> bind_statement(const StatementContext& context, const DropStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const OwnerStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const PauseStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const ResendStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const WarningStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const VersionStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const RefreshStatement& statement);
