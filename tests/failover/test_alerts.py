@@ -174,6 +174,25 @@ class AlertFailoverTest(ClusterTest):
 
     if IS_LONG:
 
+        def test_resend_after_failover(self):
+            # Property: failed messages move with their job, and RESEND sends only those, with their IDs.
+            self.cluster.grow(3)
+            self.create_alert()
+            self.receiver.status = 410
+            self.fire()
+            completed = "SELECT count(*) FROM weir.deliveries WHERE state <> 'pending'"
+            self.expect(lambda: self.cluster.live().query(completed), [str(3 * BURST)])
+            self.cluster.wait_for_replicas()
+            self.cluster.owner("ordered").stop(signal.SIGKILL)
+            self.expect(self.states, dict.fromkeys(self.burst, "failed"))
+            self.receiver.status = 202
+            retry(lambda: self.cluster.live().sql("ALTER ALERT ordered RESEND"))
+            self.settle()
+            rejected, accepted = (
+                {body["id"] for _, _, body in calls} for calls in (self.receiver.rejected, self.receiver.requests)
+            )
+            self.assertEqual(accepted, rejected)
+
         def test_one_relay(self):
             # Property: an alert runs on the node with a relay, and its e-mails wait while that node is down. Fails if they
             # count as sent on another node.

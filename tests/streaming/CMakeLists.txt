@@ -26,7 +26,7 @@ weir_add_test(long_streaming_large_epochs full streaming SLOTS 3 ENVIRONMENT WEI
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_large_epochs.py)
 weir_add_test(long_streaming_alert_start full streaming ENVIRONMENT WEIR_LONG=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_alert_start.py)
-weir_add_python_tests(long_streaming full streaming ENVIRONMENT WEIR_LONG=1 ONLY alert_mail)
+weir_add_python_tests(long_streaming full streaming ENVIRONMENT WEIR_LONG=1 ONLY alert_delivery alert_mail)
 weir_add_test(long_streaming_http_limits full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_http_limits.py)
 weir_add_test(long_streaming_endpoint_streams full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1

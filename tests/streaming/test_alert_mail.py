@@ -4,9 +4,12 @@ import base64
 import contextlib
 import email
 import email.policy
+import http.server
 import itertools
+import json
 import ssl
 import subprocess
+import threading
 from pathlib import Path
 
 from support.mail import MailServer, MailSession
@@ -42,7 +45,7 @@ class ProviderSession(MailSession):
                 elif verb == "AUTH":
                     self.say("334 ")
                     provider.logins.append((line.split()[1], base64.b64decode(self.rfile.readline())))
-                    self.say("235 ok")
+                    self.say("535 5.7.3 revoked" if provider.revoked in provider.logins[-1][1] else "235 ok")
                 elif verb == "MAIL" and accepted == provider.session_limit:
                     break
                 elif verb == "DATA":
@@ -60,11 +63,27 @@ class ProviderSession(MailSession):
 
 class Provider(MailServer):
     tls = session_limit = rejection = loses_reply = None
+    revoked = b"Bearer revoked"
 
     def __init__(self):
         super().__init__()
         self.RequestHandlerClass = ProviderSession
         self.sessions, self.logins, self.rejected = [], [], []
+
+
+class TokenSession(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        form = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        self.server.requests.append((base64.b64decode(self.headers["Authorization"].split()[1]), form))
+        status, response = self.server.responses.pop(0)
+        body = json.dumps(response).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
 
 
 class AlertMailTest(NodeTest):
@@ -141,14 +160,44 @@ class AlertMailTest(NodeTest):
         self.assertLess(len(self.provider.rejected), 20)
         self.assertEqual(len(self.provider.messages), 20)
 
-    def test_logins_and_tags(self):
-        # Property: nodes trust a private CA, avoid GSSAPI and use a rotated secret at once. The tag in message IDs differs
-        # between them, and survives an edit and a crash.
+    def enable_tls(self):
+        """Returns a directory with the provider's certificate, in the file `ca`."""
         folder = Path(self.enterContext(temporary_directory()))
         request = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=mail -addext subjectAltName=IP:127.0.0.1"
         subprocess.run([*request.split(), "-keyout", "key", "-out", "ca"], cwd=folder, check=True, capture_output=True)
         self.provider.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.provider.tls.load_cert_chain(folder / "ca", folder / "key")
+        return folder
+
+    def test_oauth_tokens(self):
+        # Property: a node requests a token, replaces it when it is revoked or expires, and otherwise reuses it. Fails if an
+        # error of the token endpoint fails the e-mail.
+        endpoint = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), TokenSession))
+        threading.Thread(target=endpoint.serve_forever, args=(0.05,), daemon=True).start()
+        self.addCleanup(endpoint.shutdown)
+        oauth = [f"token.endpoint.url=http://127.0.0.1:{endpoint.server_port}/", "client.id=weir", "client.secret=a+b"]
+        options = [f"weir.alerts.truststore.location={self.enable_tls()}/ca", *(f"weir.smtp.oauth.{one}" for one in oauth)]
+        self.provider.session_limit = 1
+        grants = {"scope=mail/.default": "client_credentials&scope=mail%2F.default"}
+        if IS_LONG:
+            grants["refresh.token=1//r"] = "refresh_token&refresh_token=1%2F%2Fr"
+        for option, grant in grants.items():
+            lifetimes = {"revoked": 3600, "brief": 0, "lasting": 3600}
+            endpoint.requests, endpoint.responses = [], [(401, {"error": "invalid_client"})]
+            endpoint.responses += [(200, {"access_token": token, "expires_in": time}) for token, time in lifetimes.items()]
+            self.provider.logins.clear()
+            self.start(*options, f"weir.smtp.oauth.{option}", prefix="smtps://ann@").sql(WELCOME.format("welcome", ""))
+            for count in (1, 2, 3):
+                self.add_users(1)
+                self.eventually(lambda: self.firings("state"), ["sent"] * count)
+            expected = [(b"XOAUTH2", f"user=ann\1auth=Bearer {token}\1\1".encode()) for token in [*lifetimes, "lasting"]]
+            self.assertEqual(self.provider.logins, expected)
+            self.assertEqual(endpoint.requests, [(b"weir:a%2Bb", f"grant_type={grant}")] * 4)
+
+    def test_logins_and_tags(self):
+        # Property: nodes trust a private CA, avoid GSSAPI and use a rotated secret at once. The tag in message IDs differs
+        # between them, and survives an edit and a crash.
+        folder = self.enable_tls()
         files = [f"weir.alerts.truststore.location={folder}/ca", f"weir.smtp.password.file={folder}/secret"]
 
         def send(secret):
@@ -156,7 +205,7 @@ class AlertMailTest(NodeTest):
             count = len(self.firings("state"))
             self.add_users(1)
             self.eventually(lambda: self.firings("state"), ["sent"] * (count + 1))
-            return self.provider.logins[-1], self.provider.messages[-1]["Message-ID"].partition("_")[2]
+            return self.provider.logins[-1], self.provider.messages[-1]["Message-ID"].split("_")[1]
 
         self.start(*files, prefix="smtps://ann@").sql(WELCOME.format("welcome", ""))
         login, tag = send("sesame")

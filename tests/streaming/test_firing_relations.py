@@ -28,7 +28,7 @@ class FiringRelationsTest(ClusterTest):
         self.assertEqual(node.mail.messages[0]["Message-ID"], f"<{message_id}@shop.example>")
         self.assertNotRegex(str(node.query("SELECT * FROM weir.deliveries, weir.firings")), r"secret|127\.0")
         node.query("ALTER ALERT a WITHDRAW")
-        self.shows(node, "SELECT state FROM weir.deliveries ORDER BY number", "failed", "sent", "withdrawn")
+        self.shows(node, "SELECT state FROM weir.deliveries ORDER BY number", "withdrawn", "sent", "withdrawn")
         before = node.rows("weir.deliveries")
         node.stop()
         node.start()

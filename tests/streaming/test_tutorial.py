@@ -16,7 +16,7 @@ class TutorialTest(PageTest):
         """Property: each step has the result that the page describes. Fails if a block is outdated, or has no check here."""
         self.open_page(PAGE, "fridges.sql")
         self.node = self.new_node()
-        self.node.has_relay, self.node.default_overrides = False, ()
+        self.node.has_relay, self.node.default_overrides = False, ("weir.smtp.url=inbox",)
         self.node.start()
         self.run_once('"stored":2')
         first_second = int(time.time())

@@ -20,7 +20,7 @@ class PageTest(NodeTest):
     def open_page(self, page, sql_file):
         self.sql_file = sql_file
         self.blocks = re.findall(r"^```(\w*)\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
-        self.assertRegex(self.next_block("sh"), r"^weir serve --data-dir \S+$")
+        self.assertRegex(self.next_block("sh"), r"^weir serve --data-dir \S+ --override weir.smtp.url=inbox$")
 
     def next_block(self, language):
         found, text = self.blocks.pop(0)

@@ -31,7 +31,8 @@ export class RealNode {
       ? ['sql', 'run', sql_file, '--http', `127.0.0.1:${this.port + 2}`]
       : ['serve', '--data-dir', this.data, '--port', this.port];
     const of_broker = { 'weir.http.listener': this.url, 'log.retention.ms': -1, 'group.initial.rebalance.delay.ms': 0 };
-    const options = { ...(sql_file ? {} : of_broker), 'weir.postgres.listener': `127.0.0.1:${this.port + 3}`, ...overrides };
+    const of_sql = { 'weir.postgres.listener': `127.0.0.1:${this.port + 3}`, 'weir.smtp.url': 'inbox' };
+    const options = { ...(sql_file ? {} : of_broker), ...of_sql, ...overrides };
     const words = Object.entries(options).flatMap(([name, value]) => (value == null ? [] : ['--override', `${name}=${value}`]));
     this.#arguments = [...command, ...words, ...flags];
     await this.restart();

@@ -84,7 +84,7 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
     if (record.schema == nullptr && *old_schema != *definition_.plan->schema) record.schema = old_schema;
     if (record.firing.topics.empty() && !record.firing.evidence.empty()) record.firing.topics = predecessor.evidence_.topics();
     for (size_t i = 0; i < record.deliveries.size(); ++i) {
-      if (record.deliveries[i].is_complete) continue;
+      if (record.deliveries[i].is_complete && !record.deliveries[i].is_kept()) continue;
       record.firing.messages[i] = predecessor.outbox_.message(old, i);
       record.deliveries[i].has_headers = true;
     }

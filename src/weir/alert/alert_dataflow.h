@@ -75,10 +75,11 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
     notifier_.keep_withdrawable();
   }
   const TableLoads& table_loads() const { return loads_; }
-  // Takes the silences, which apply from the next firing on, and the withdrawals of `changed`.
+  // Takes the silences, which apply from the next firing on, the withdrawals and the RESEND of `changed`.
   void set_controls(const Definition& changed) {
     notifier_.set_silences(changed.silences);
     notifier_.set_withdrawals(changed.withdrawals);
+    notifier_.set_resent(changed.resent_us);
   }
 
   const std::string& name() const override { return definition_.name; }

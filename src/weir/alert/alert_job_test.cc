@@ -18,7 +18,7 @@ struct ShopWorld {
   ShopWorld(uint64_t seed, size_t partitions) : at(seed) { at.server.create("shop.events", partitions); }
   ~ShopWorld() { stop(); }
 
-  void start(bool requires_relay = false) {
+  void start(bool requires_relay = false, bool delivers_to_inbox = true) {
     streams::SourceDefinition source = shop_source();
     source.delay_us = 2 * kSecondUs;
     auto made = std::make_unique<AlertDataflow>(hesitant_shopper(), std::vector{source});
@@ -28,7 +28,7 @@ struct ShopWorld {
     at.start({source}, std::move(parts));
     ASSERT_TRUE(at.life->is_open) << at.life->outcome->error().describe();
     environment = std::make_unique<runtime::Environment>(at.machine.environment());
-    dispatcher = std::make_unique<Dispatcher>(*environment, SenderOptions{});
+    dispatcher = std::make_unique<Dispatcher>(*environment, SenderOptions{.delivers_to_inbox = delivers_to_inbox});
     dispatcher->add(*alert, at.life->job, requires_relay);
   }
   void stop() {
@@ -95,16 +95,21 @@ TEST(AlertJob, fires_beside_a_slow_clock) {
   EXPECT_EQ(shop.alert->firings(1).at(0).state, State::kSent);
 }
 
-// Property: on a node without a relay, the e-mails of a job that has had one stay pending, with an error. Fails if they count as
-// sent.
+// Property: without a relay, an e-mail stays pending and is reported, unless the inbox was chosen and the job has never had a
+// relay. Fails if it counts as sent.
 TEST(AlertJob, waits_for_a_relay) {
-  ShopWorld shop(1, 1);
-  shop.start(true);
-  for (int i = 0; i < 3; ++i) shop.add(7, "look", 0);
-  EXPECT_FALSE(shop.dispatcher->transient_error(*shop.alert));
-  shop.at.world.run_for(60s);
-  EXPECT_EQ(shop.alert->firings(1).at(0).state, State::kPending);
-  EXPECT_THAT(shop.dispatcher->transient_error(*shop.alert).value().message(), testing::HasSubstr("weir.smtp.url"));
+  for (const bool had_relay : {false, true}) {
+    ShopWorld shop(1, 1);
+    shop.start(had_relay, had_relay);
+    for (int i = 0; i < 3; ++i) shop.add(7, "look", 0);
+    EXPECT_FALSE(shop.dispatcher->lacks_mail_server(*shop.alert));
+    shop.at.world.run_for(60s);
+    const Firing firing = shop.alert->firings(1).at(0);
+    EXPECT_EQ(firing.state, State::kPending);
+    EXPECT_THAT(firing.last_error, testing::HasSubstr("weir.smtp.url"));
+    EXPECT_TRUE(shop.dispatcher->lacks_mail_server(*shop.alert));
+    EXPECT_NEAR(static_cast<double>(shop.dispatcher->failing_since_ms(*shop.alert) - firing.updated_at / 1000), 0, 1000);
+  }
 }
 
 // Property: across crashes, each hesitant shopper is notified and listed once, and no other shopper is. Fails if a message is

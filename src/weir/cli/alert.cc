@@ -94,8 +94,9 @@ std::string waiting_reasons(const codec::JsonValue& firings) {
   return lines;
 }
 
-bool is_sent_email(const codec::JsonValue& firing) {
-  return text_of_field(firing, "state") == "sent" && !text_of_field(firing, "subject").empty();
+bool is_sent_or_pending_email(const codec::JsonValue& firing) {
+  const std::string state = text_of_field(firing, "state");
+  return (state == "sent" || state == "pending") && !text_of_field(firing, "subject").empty();
 }
 
 Task<void> note_missing_mail_server(NodeClient& node) {
@@ -139,7 +140,7 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   table.print();
   const std::string reasons = waiting_reasons(*firings) + (input != nullptr ? waiting_reasons(*input) : "");
   if (!reasons.empty()) fmt::print("\n{}", reasons);
-  if (std::ranges::any_of(firings->items, is_sent_email)) co_await note_missing_mail_server(node);
+  if (std::ranges::any_of(firings->items, is_sent_or_pending_email)) co_await note_missing_mail_server(node);
   co_return Result<void>();
 }
 
@@ -162,7 +163,7 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
   if (const std::string id = text_of_field(firing, "reported_in"); !id.empty()) fmt::print("reported  in {}\n", printable(id));
   if (const std::string time = time_of_field(firing, "resolved_at"); !time.empty()) fmt::print("resolved  {}\n", printable(time));
   if (const std::string error = text_of_field(firing, "error"); !error.empty()) fmt::print("error     {}\n", printable(error));
-  if (is_sent_email(firing)) co_await note_missing_mail_server(node);
+  if (is_sent_or_pending_email(firing)) co_await note_missing_mail_server(node);
   for (const codec::JsonValue& message : member_or_null(firing, "messages").items) {
     fmt::print("\nto        {}\nsubject   {}\n\n", printable(text_of_field(message, "to")),
                printable(text_of_field(message, "subject")));

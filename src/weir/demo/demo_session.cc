@@ -84,6 +84,7 @@ Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
       for (const std::string& option : storefront_->node_overrides()) arguments.insert(arguments.end(), {"--override", option});
     }
   }
+  arguments.insert(arguments.end(), {"--override", "weir.smtp.url=inbox"});
   node_ = std::make_unique<DemoNode>(env_, std::move(arguments), runtime::Endpoint{"127.0.0.1", http_port}, dir_ + "/weir.log");
   WEIR_CO_TRY(std::vector<runtime::Endpoint> brokers, client::parse_bootstrap(bootstrap_));
   cluster_ =

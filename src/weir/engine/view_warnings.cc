@@ -6,7 +6,9 @@
 
 #include "weir/auth/digest.h"
 #include "weir/base/utf8.h"
+#include "weir/engine/catalog/file_edit.h"
 #include "weir/streams/job/unreadable_keys.h"
+#include "weir/streams/sink/delivery_rule.h"
 #include "weir/streams/source_traits.h"
 
 namespace weir::engine {
@@ -20,8 +22,8 @@ struct WarningType {
   std::string_view title;
   std::string_view remedy;
 };
-constexpr WarningType kStoppedWarning{"Stopped", "Remove the cause, then run ALTER ... RESUME if the object does not continue."};
-constexpr WarningType kPausedWarning{"Paused", "Remove the cause, if there is one, then run ALTER ... RESUME."};
+constexpr WarningType kRetryingWarning{"Retrying", "Remove the cause; it then continues automatically."};
+constexpr WarningType kStoppedTableWarning{"Stopped table", "Apply the remedy that the source reports for the table."};
 constexpr WarningType kCatchingUpWarning{"Catching up", "Wait until the remaining records have been processed."};
 constexpr WarningType kInputWarning{"Delayed or incomplete input", "Check the inputs of the object."};
 constexpr WarningType kEditWarning{"Edit not accepted yet", "Accept the edit, or return to the previous definition."};
@@ -29,11 +31,13 @@ constexpr WarningType kImportWarning{"Not shared with the cluster", "Resolve the
 constexpr WarningType kPlanWarning{"Outdated plan", "Drop and recreate the object, if its topics still have all records."};
 constexpr WarningType kStaleWarning{"Outdated rows", "Check the nodes with weir doctor, and the jobs with SHOW JOBS."};
 constexpr WarningType kConnectorWarning{"Connector status", "Check the connector with SHOW CONNECTORS."};
+constexpr WarningType kMailWarning{"No mail server", "Set weir.smtp.url on every node, and restart it."};
 constexpr WarningType kQueryWarning{"Incomplete query input", "Check the relations that the query reads."};
 
 WarningType issue_type(RowIssue::Kind kind, bool has_ttl) {
   switch (kind) {
-    case RowIssue::Kind::kSkipped: return {"Unreadable records", "Fix the producer or the type of the column."};
+    case RowIssue::Kind::kSkipped:
+      return {"Unreadable records", "Fix the producer or the type of the column. To accept such records, set on_error."};
     case RowIssue::Kind::kLate:
       return {"Late rows", has_ttl ? "Increase the interval of the source's watermark."
                                    : "To count them, rebuild the view. To accept such rows, increase its allowed_lateness."};
@@ -108,12 +112,14 @@ std::string issue_text(const RowIssue& issue, const WarningSubject& subject, boo
   return text;
 }
 
+std::string reason_text(const Error& failure) { return failure.message().empty() ? failure.describe() : failure.message(); }
+
 std::string failure_text(const Error& failure, const WarningSubject& subject, bool shows_details) {
   const std::string_view state = subject.is_paused ? "paused" : "stopped";
   if (!shows_details && subject.is_paused && failure.code() == ErrorCode::kTopicAuthorizationFailed)
     return "is paused: its owner lacks a required permission";
   if (!shows_details) return fmt::format("is {}: the reason is visible to its owner", state);
-  const std::string reason = failure.message().empty() ? failure.describe() : failure.message();
+  const std::string reason = reason_text(failure);
   return subject.failure_mentions_pause ? "is " + reason : fmt::format("is {}: {}", state, reason);
 }
 
@@ -133,6 +139,25 @@ WarningCause cause_of_issue(const RowIssue& issue, const WarningSubject& subject
   return cause;
 }
 
+// An inherited issue is an error only for the view that has it.
+bool is_unaccepted_loss(const RowIssue& issue, const WarningCause& cause, const WarningSubject& subject) {
+  if (cause.is_inherited || issue.kind == RowIssue::Kind::kDoubt) return false;
+  if (issue.kind == RowIssue::Kind::kSkipped) return !subject.topics_with_error_policy.contains(cause.topic);
+  return issue.kind != RowIssue::Kind::kLate || !subject.accepts_late_rows;
+}
+
+// `is_exact` requires the count that was acknowledged.
+void set_acknowledgement(const WarningSubject& subject, const std::string& origin, bool is_exact, Warning& warning) {
+  const WarningCause& cause = warning.cause;
+  for (const auto& [view, stored] : subject.acknowledgements) {
+    if (!view.empty() && view != origin) continue;
+    for (const WarningAcknowledgement& one : stored) {
+      if (one.occurrence == cause.occurrence && (is_exact ? cause.count == one.count : cause.count <= one.count))
+        warning.acknowledgement = one;
+    }
+  }
+}
+
 Warning warning_of_issue(const RowIssue& issue, const WarningSubject& subject, bool shows_details) {
   Warning warning = warning_about(subject, issue_type(issue.kind, subject.has_ttl), issue_text(issue, subject, shows_details));
   warning.cause = cause_of_issue(issue, subject);
@@ -141,17 +166,94 @@ Warning warning_of_issue(const RowIssue& issue, const WarningSubject& subject, b
   const bool has_offset = !cause.topic.empty();
   warning.id = warning_hash(fmt::format("{}\n{}\n{}", std::to_underlying(issue.kind), shows_details ? cause.key : "",
                                         shows_details && has_offset ? 0 : cause.count));
-  for (const auto& [view, stored] : subject.acknowledgements) {
-    if (!view.empty() && view != issue.view) continue;
-    for (const WarningAcknowledgement& one : stored) {
-      if (one.occurrence == cause.occurrence && (has_offset ? cause.count <= one.count : cause.count == one.count))
-        warning.acknowledgement = one;
-    }
-  }
+  set_acknowledgement(subject, issue.view, /*is_exact=*/!has_offset, warning);
+  if (is_unaccepted_loss(issue, cause, subject)) warning.error = ObjectError::kLostRecords;
   return warning;
 }
 
+std::string statement_about(const WarningSubject& subject, std::string_view action) {
+  return alter_statement(subject.kind, subject.name, action);
+}
+
+Warning failed_notifications_warning(const WarningSubject& subject) {
+  const FailedNotifications& failed = subject.failed_notifications;
+  const std::string remedy =
+      fmt::format("weir.deliveries has the errors. Remove their cause, then run {}.", statement_about(subject, "RESEND"));
+  Warning warning = warning_about(subject, {"Failed notifications", remedy},
+                                  fmt::format("has {}{}", failed.count < FailedNotifications::kCountMax ? "" : "at least ",
+                                              counted_noun(failed.count, "failed notification")));
+  const std::string key = fmt::format("{}\n{}", subject.name, failed.last_failure_us);
+  warning.id = warning_hash(key);
+  warning.cause = {.key = key, .count = failed.count, .occurrence = warning.id};
+  warning.error = ObjectError::kFailedNotifications;
+  set_acknowledgement(subject, "", /*is_exact=*/false, warning);
+  return warning;
+}
+
+Warning stop_warning(const WarningSubject& subject, bool is_paused, std::string_view text) {
+  const std::string resume = statement_about(subject, "RESUME");
+  const std::string remedy = is_paused ? fmt::format("Remove the cause, if there is one, then run {}.", resume)
+                                       : fmt::format("Remove the cause, then run {} if it does not continue.", resume);
+  Warning warning = warning_about(subject, {is_paused ? "Paused" : "Stopped", remedy}, text);
+  if (!subject.is_pause_chosen) warning.error = ObjectError::kStopped;
+  return warning;
+}
+
+Warning retry_warning(const WarningSubject& subject, int64_t since_ms, std::string_view text) {
+  Warning warning = warning_about(subject, kRetryingWarning, text);
+  if (since_ms == 0 || (subject.now_ms - since_ms) * 1ms < streams::kDeliveryFailureTimeMax) return warning;
+  warning.remedy = fmt::format("It has been failing for at least {} minutes. {}", streams::kDeliveryFailureTimeMax / 1min,
+                               kRetryingWarning.remedy);
+  if (!subject.is_pause_chosen) warning.error = ObjectError::kFailing;
+  return warning;
+}
+
+// The warning about an object that has stopped, is paused, or is retrying without a connector.
+std::optional<Warning> job_warning(const WarningSubject& subject, bool shows_details) {
+  const std::optional<Error>& failure = subject.status.failure;
+  const int64_t since_ms = retrying_since_ms(subject.status, nullptr);
+  if (!failure && since_ms != 0) return retry_warning(subject, since_ms, "is retrying notifications that could not be sent");
+  if (!failure) return std::nullopt;
+  if (since_ms != 0 && subject.kind == sql::ObjectKind::kSink)
+    return retry_warning(subject, since_ms, "is retrying after an error" + (shows_details ? ": " + reason_text(*failure) : ""));
+  Warning warning = stop_warning(subject, subject.is_paused, failure_text(*failure, subject, shows_details));
+  if (!subject.is_paused) warning.cause.key = failure->describe();
+  return warning;
+}
+
+// `text` describes the state of the subject's own connector.
+Warning connector_state_warning(const WarningSubject& subject, const connect::Status& connector, std::string_view text) {
+  using enum connect::State;
+  if (connector.state == kPaused || connector.state == kFailed) return stop_warning(subject, connector.state == kPaused, text);
+  if (connector.state != kRetrying) return warning_about(subject, kConnectorWarning, text);
+  // A sink whose input fails has stopped as a view does.
+  if (connector.failing_since_ms == 0 && subject.status.failure) return stop_warning(subject, false, text);
+  return retry_warning(subject, connector.failing_since_ms, text);
+}
+
+void add_own_connector_warnings(const WarningSubject& subject, const connect::Status& connector, bool has_stopped,
+                                bool shows_details, std::vector<Warning>& warnings) {
+  // Nobody reads the rows of a sink, so only its errors matter.
+  const bool has_error = connector.state == connect::State::kRetrying || connector.state == connect::State::kFailed;
+  const bool is_covered = has_stopped || (subject.kind == sql::ObjectKind::kSink && !has_error);
+  // The warnings of a paused source start with the reason.
+  const bool has_reason = shows_details && connector.state == connect::State::kPaused && !connector.warnings.empty();
+  const std::string state = has_reason ? "is " + connector.warnings.front() : connector_state_text(connector, shows_details);
+  if (!state.empty() && !is_covered) warnings.push_back(connector_state_warning(subject, connector, state));
+  if (connector.has_stopped_tables && connector.state != connect::State::kPaused) {
+    warnings.push_back(warning_about(subject, kStoppedTableWarning, "does not capture all of its tables"));
+    warnings.back().error = ObjectError::kStopped;
+  }
+  for (size_t i = has_reason ? 1 : 0; shows_details && i < connector.warnings.size(); ++i)
+    warnings.push_back(warning_about(subject, kConnectorWarning, "reports: " + connector.warnings[i]));
+}
+
 }  // namespace
+
+int64_t retrying_since_ms(const streams::JobStatus& job, const connect::Status* connector) {
+  if (connector != nullptr) return connector->state == connect::State::kRetrying ? connector->failing_since_ms : 0;
+  return job.alert.is_stopped ? 0 : job.failing_since_ms;
+}
 
 std::string skipped_records_remedy(const WarningSubject& subject) {
   for (const auto& [name, status] : subject.connectors) {
@@ -183,37 +285,33 @@ std::vector<Warning> warning_objects(const WarningSubject& subject, bool shows_d
     warnings.push_back(warning_about(subject, type, text));
   };
   // The failure of a sink that is retrying is reported with its connector.
-  const bool has_stopped =
-      status.failure && (subject.kind != sql::ObjectKind::kSink || std::ranges::none_of(subject.connectors, [&](const auto& one) {
-                           return one.first == subject.name && one.second.state == connect::State::kRetrying;
-                         }));
-  if (has_stopped) {
-    add(subject.is_paused ? kPausedWarning : kStoppedWarning, failure_text(*status.failure, subject, shows_details));
-    if (!subject.is_paused) warnings.back().cause.key = status.failure->describe();
-  } else if (status.is_catching_up) {
+  const bool is_connector_retrying =
+      subject.kind == sql::ObjectKind::kSink && std::ranges::any_of(subject.connectors, [&](const auto& one) {
+        return one.first == subject.name && one.second.state == connect::State::kRetrying;
+      });
+  const bool has_stopped = status.failure && !is_connector_retrying;
+  if (std::optional<Warning> of_job = is_connector_retrying ? std::nullopt : job_warning(subject, shows_details))
+    warnings.push_back(std::move(*of_job));
+  if (!has_stopped && status.is_catching_up) {
     add(kCatchingUpWarning, "is catching up");
     if (status.records_lag > 0) warnings.back().details += fmt::format(": {} behind", counted_noun(status.records_lag, "record"));
   }
   for (const streams::InputWarning& warning : status.input_warnings)
     add(kInputWarning, shows_details && !warning.detail.empty() ? warning.summary + ": " + warning.detail : warning.summary);
+  if (subject.lacks_mail_server) add(kMailWarning, "has pending e-mails, because its node has no mail server; set weir.smtp.url");
   if (!subject.awaited_edit.empty()) add(kEditWarning, subject.awaited_edit);
   if (!subject.import_problem.empty())
     add(kImportWarning, "is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
   if (!subject.outdated_plan.empty()) add(kPlanWarning, subject.outdated_plan);
   for (const std::string& input : subject.stale_inputs) add(kStaleWarning, input);
   for (const RowIssue& issue : status.issues) warnings.push_back(warning_of_issue(issue, subject, shows_details));
+  if (subject.failed_notifications.count > 0) warnings.push_back(failed_notifications_warning(subject));
   for (const auto& [name, connector] : subject.connectors) {
-    const bool is_own = name == subject.name;
-    const std::string state = connector_state_text(connector, shows_details);
-    const std::string input = shows_details ? fmt::format("reads source \"{}\", which ", name) : "reads a source that ";
-    // Nobody reads the rows of a sink, so only its errors matter.
-    const bool has_error = connector.state == connect::State::kRetrying || connector.state == connect::State::kFailed;
-    const bool is_covered = is_own && (has_stopped || (subject.kind == sql::ObjectKind::kSink && !has_error));
-    // The warnings of a paused source start with the reason.
-    const bool has_reason = is_own && shows_details && connector.state == connect::State::kPaused && !connector.warnings.empty();
-    if (!state.empty() && !is_covered && !has_reason) add(kConnectorWarning, is_own ? state : input + state);
-    for (size_t i = is_covered && has_reason ? 1 : 0; is_own && shows_details && i < connector.warnings.size(); ++i)
-      add(kConnectorWarning, (i == 0 && has_reason ? "is " : "reports: ") + connector.warnings[i]);
+    if (name == subject.name) {
+      add_own_connector_warnings(subject, connector, has_stopped, shows_details, warnings);
+    } else if (const std::string state = connector_state_text(connector, shows_details); !state.empty()) {
+      add(kConnectorWarning, (shows_details ? fmt::format("reads source \"{}\", which ", name) : "reads a source that ") + state);
+    }
   }
   return warnings;
 }

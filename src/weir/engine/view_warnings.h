@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,6 +23,7 @@ struct WarningSubject {
   bool is_paused = false;
   bool failure_mentions_pause = false;  // the message of status.failure already says "paused"
   bool has_ttl = false;                 // the object has a ttl, or reports the issues of a view that has one
+  bool lacks_mail_server = false;       // e-mails of the alert wait for one
   // By name: its own connector, and those of the sources that it reads.
   std::vector<std::pair<std::string, connect::Status>> connectors = {};
   std::vector<std::string> stale_inputs = {};  // why its rows are outdated; each continues a sentence and names no object
@@ -30,7 +32,16 @@ struct WarningSubject {
   std::string awaited_edit = {};               // why it, or a reader, waits for ACCEPT; continues a sentence
   // By RowIssue::view: its own, and those of the views whose issues it reports.
   std::map<std::string, std::vector<WarningAcknowledgement>> acknowledgements = {};
+  FailedNotifications failed_notifications = {};
+  // These decide which warnings are errors.
+  int64_t now_ms = 0;
+  bool is_pause_chosen = false;  // by a user or an option; also if it is paused only because another object is
+  bool accepts_late_rows = false;
+  std::set<std::string> topics_with_error_policy = {};  // a user has chosen to skip their bad records
 };
+
+// Since when the connector, or else the job, has been retrying. 0 if it works, is paused or has stopped.
+int64_t retrying_since_ms(const streams::JobStatus& job, const connect::Status* connector);
 
 // Includes the acknowledged warnings. The details are valid UTF-8 without control characters. Without `shows_details` they
 // contain only counts: no record text, offsets, topics or names of other objects.

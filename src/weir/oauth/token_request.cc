@@ -52,6 +52,8 @@ http::Field basic_authorization(const ClientCredentials& client) {
 http::Request token_request(const ClientCredentials& client, const std::optional<auth::Secret>& assertion) {
   http::Request request{.method = "POST", .target = {}, .fields = {}, .body = "grant_type=client_credentials"};
   request.fields.push_back({"Content-Type", "application/x-www-form-urlencoded"});
+  if (!client.refresh_token.empty())
+    request.body = "grant_type=refresh_token&refresh_token=" + form_encoded(client.refresh_token.reveal());
   if (assertion && client.asserts_user) {
     request.body = "grant_type=urn%3Aietf%3Aparams%3Aoauth%3Agrant-type%3Ajwt-bearer&assertion=";
     request.body += form_encoded(assertion->reveal());

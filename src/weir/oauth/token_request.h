@@ -1,4 +1,4 @@
-// Builds client credentials token requests and parses their responses (RFC 6749, 7523). Performs no I/O.
+// Builds token requests and parses their responses (RFC 6749, 7523). Performs no I/O.
 #pragma once
 
 #include <optional>
@@ -18,6 +18,7 @@ struct ClientCredentials {
   std::string scope;                // may be empty
   bool asserts_user = false;        // the assertion is the authorization grant, not client authentication
   bool url_encodes_header = false;  // percent-encodes the ID and secret in the header, as RFC 6749 requires
+  auth::Secret refresh_token = {};  // if set, it is the authorization grant
 };
 
 http::Field basic_authorization(const ClientCredentials& client);

@@ -78,6 +78,7 @@ struct TestNode::State {
     client::Producer producer(cluster, {.linger = 0ms});
     engine::EngineOptions options{.dir = "/data/sql", .memory_max = kTestMemoryMax};
     options.sender.calls_webhooks = false;  // libcurl would use the real network
+    options.sender.delivers_to_inbox = true;
     engine::Engine engine(env, cluster, std::move(options));
     self->outcome = co_await engine.open();
     self->admin = &admin;

@@ -100,6 +100,7 @@ export const status_of = (
     case 'cancelled':
       return { icon: 'tick', text: 'resolved, not sent', tone: '' };
     case 'pending':
+      if (is_mail(firing) && !has_mail_server) return { icon: 'wait', text: 'no mail server', tone: 'bad' };
       return firing.error
         ? { icon: 'wait', text: `retrying ${thing}`, tone: 'bad' }
         : { icon: 'wait', text: 'sending', tone: '' };

@@ -1,5 +1,7 @@
 #include "weir/alert/delivery/delivery_queue.h"
 
+#include <vector>
+
 #include <gtest/gtest.h>
 
 namespace weir::alert {
@@ -72,6 +74,52 @@ TEST(DeliveryQueue, a_slow_server_delays_no_other) {
   }
 }
 
+// Makes the attempts that are due at `now`, and returns those that began. The server refuses the IDs below `accepted_from`.
+std::vector<DeliveryQueue::Attempt> attempt_all(DeliveryQueue& queue, MonoTime now, uint64_t accepted_from) {
+  std::vector<DeliveryQueue::Attempt> made;
+  while (const auto next = queue.next(now)) {
+    if (!queue.try_start("hook", *next, now)) continue;
+    made.push_back(*next);
+    if (next->ref.firing.id >= accepted_from)
+      queue.mark_accepted("hook", *next);
+    else
+      queue.mark_refused("hook", *next, true, now, kNoJitter);
+  }
+  return made;
+}
+
+// Property: a server that refuses everything gets few attempts, none of which blames a message, and a new message does not wait
+// for the backlog. Fails if each message is retried at its own pace, or if the pause keeps growing.
+TEST(DeliveryQueue, spaces_the_attempts_of_a_refusing_server) {
+  DeliveryQueue queue;
+  for (uint64_t id = 0; id < 1000; ++id) queue.add(ref(id));
+  size_t attempts = 0;
+  for (int64_t second = 0; second < 600; ++second) {
+    for (const DeliveryQueue::Attempt& attempt : attempt_all(queue, at(second), 1000)) {
+      EXPECT_FALSE(attempt.is_decisive);
+      ++attempts;
+    }
+  }
+  EXPECT_LT(attempts, 200U);
+  EXPECT_TRUE(attempt_all(queue, at(599), 1000).empty());
+  queue.add(ref(1000));
+  EXPECT_TRUE(attempt_all(queue, at(599), 1000).empty());
+  EXPECT_EQ(attempt_all(queue, at(599) + kRefusalPauseMax, 1000).at(0).ref.firing.id, 1000U);
+}
+
+// Property: only a message that was sent and accepted after a refusal can blame the refused one. Fails if the response to an
+// earlier attempt counts, as it would at the start of every outage.
+TEST(DeliveryQueue, blames_after_a_later_acceptance) {
+  DeliveryQueue queue;
+  for (const uint64_t id : {1U, 2U}) EXPECT_TRUE(queue.try_start("hook", ref(id), at(0)));
+  queue.mark_refused("hook", ref(1), true, at(1), kNoJitter);
+  queue.mark_accepted("hook", ref(2));
+  EXPECT_FALSE(attempt_all(queue, at(2), 2).at(0).is_decisive);
+  queue.add(ref(3));
+  EXPECT_EQ(attempt_all(queue, at(3), 2).size(), 1U);
+  EXPECT_TRUE(attempt_all(queue, at(4), 2).at(0).is_decisive);
+}
+
 // Property: Retry-After is honored.
 TEST(DeliveryQueue, honors_retry_after) {
   DeliveryQueue queue;
@@ -83,7 +131,7 @@ TEST(DeliveryQueue, honors_retry_after) {
 // Property: a message that failed individually delays no other.
 TEST(DeliveryQueue, a_failed_message_delays_no_other) {
   DeliveryQueue queue;
-  queue.add_delayed(ref(1), at(5));
+  queue.add_delayed("hook", ref(1), at(5));
   queue.add(ref(2));
   EXPECT_EQ(queue.next(at(0))->ref.firing.id, 2u);
   EXPECT_FALSE(queue.next(at(4)));

@@ -1,6 +1,7 @@
 #include "weir/alert/delivery/dispatcher.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -24,7 +25,8 @@ constexpr size_t kExpiredMax = 1000;
 // How long a stop waits for the responses to messages that have been transmitted, and then for storing their outcomes.
 constexpr Duration kDrainTimeMax = 10s;
 constexpr Duration kOutcomeStoreTimeMax = 3s;
-constexpr std::string_view kNoRelay = "the job runs on a node without a mail relay; set weir.smtp.url on every node";
+// How often an e-mail that waits for a mail server is compared with its retry time. A server is configured only at a start.
+constexpr Duration kNoServerCheckInterval = 3600s;
 
 // The name under which a server's availability and concurrency are tracked. Two webhooks of an alert may be different services
 // behind one origin, so they are tracked separately.
@@ -63,7 +65,10 @@ struct Dispatcher::Worker {
 };
 
 Dispatcher::Dispatcher(runtime::Environment& env, SenderOptions options)
-    : env_(env), has_relay_(!options.smtp_url.empty()), sender_(env, std::move(options)) {}
+    : env_(env),
+      has_relay_(!options.smtp_url.empty()),
+      delivers_to_inbox_(options.delivers_to_inbox),
+      sender_(env, std::move(options)) {}
 Dispatcher::~Dispatcher() = default;
 
 void Dispatcher::add(AlertDataflow& alert, streams::Job& job, bool requires_relay) {
@@ -76,10 +81,13 @@ Dispatcher::Worker* Dispatcher::find_worker(const AlertDataflow& alert) const {
   return found == workers_.end() ? nullptr : found->get();
 }
 
-std::optional<Error> Dispatcher::transient_error(const AlertDataflow& alert) const {
-  const Worker* const worker = has_relay_ || alert.unsent() == 0 ? nullptr : find_worker(alert);
-  if (worker == nullptr || !worker->waits_for_relay) return std::nullopt;
-  return Error(ErrorCode::kUnavailable, fmt::format("its e-mails are pending: {}", kNoRelay));
+TimestampMs Dispatcher::failing_since_ms(const AlertDataflow& alert) const {
+  const Worker* const worker = find_worker(alert);
+  return worker == nullptr ? 0 : worker->alert.outbox().failing_since() / 1000;
+}
+
+bool Dispatcher::lacks_mail_server(const AlertDataflow& alert) const {
+  return failing_since_ms(alert) != 0 && find_worker(alert)->waits_for_relay;
 }
 
 void Dispatcher::drain(const AlertDataflow& alert) {
@@ -134,6 +142,10 @@ Task<void> Dispatcher::run(Dispatcher* self, Worker* worker) {
     if (!outbox.is_wanted(next->ref)) continue;
     Message message = outbox.message(next->ref);
     std::string server = server_of(message);
+    if (message.is_email && !self->has_relay_ && (worker->requires_relay || !self->delivers_to_inbox_)) {
+      self->wait_for_mail_server(*worker, server, *next);
+      continue;
+    }
     if (!worker->queue.try_start(server, *next, executor.now())) continue;
     ++worker->in_flight;
     worker->tasks.spawn(&Dispatcher::deliver, self, worker, std::move(server), std::move(message), *next);
@@ -154,10 +166,6 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
     is_wanted = outbox.is_wanted(attempt.ref);
     if (!is_wanted) outbox.set_sending(attempt.ref, false);
     if (marked && is_wanted) outcome = co_await self->sender_.send(std::move(message), worker->stop.token(), {&job, drain});
-  } else if (is_wanted && worker->requires_relay) {
-    outcome.reason = kNoRelay;
-    outcome.retry_time = kMailRetryTime;
-    worker->waits_for_relay = true;
   } else {
     outcome = {};  // the inbox is the only receiver
   }
@@ -167,41 +175,54 @@ Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string ser
   if (!is_wanted)
     worker->queue.postpone(server, self->env_.executor.now());
   else if (outcome.kind != Kind::kRetry || !worker->drain.stop_requested())
-    self->record_outcome(*worker, server, outcome, attempt);
+    self->record_outcome(*worker, server, std::move(outcome), attempt);
   else if (!outcome.is_in_doubt)
     outbox.set_sending(attempt.ref, false);
   worker->on_changed();
   outbox.ready_signal().notify_all();
 }
 
-void Dispatcher::record_outcome(Worker& worker, const std::string& server, const SendOutcome& outcome,
-                                DeliveryQueue::Attempt attempt) {
+void Dispatcher::wait_for_mail_server(Worker& worker, const std::string& server, const DeliveryQueue::Attempt& attempt) {
+  const SendOutcome outcome = no_mail_server_outcome();
+  if (!std::exchange(worker.waits_for_relay, true))
+    env_.log.warning("alert {}: its e-mails are pending: {}", worker.alert.name(), outcome.reason);
+  if (!worker.alert.outbox().record_attempt(attempt.ref, outcome, env_.clock.wall_ms() * 1000))
+    worker.queue.add_delayed(server, attempt, env_.executor.now() + kNoServerCheckInterval);
+  worker.on_changed();
+}
+
+void Dispatcher::record_outcome(Worker& worker, const std::string& server, SendOutcome outcome,
+                                const DeliveryQueue::Attempt& attempt) {
   Outbox& outbox = worker.alert.outbox();
+  DeliveryQueue& queue = worker.queue;
   const MonoTime now = env_.executor.now();
   const TimestampUs wall = env_.clock.wall_ms() * 1000;
-  const bool is_complete = outbox.record_attempt(attempt.ref, outcome, wall);
-  if (outcome.scope != FailureScope::kMessage) {
-    if (outcome.is_postponed) {
-      worker.queue.postpone(server, now + *outcome.retry_after);
-    } else if (worker.queue.mark_unavailable(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word())) {
-      env_.log.warning("alert {}: {} is unavailable: {}", worker.alert.name(), server, without_response(outcome.reason));
-    }
-    if (!is_complete) worker.queue.wait_for(server, attempt);
-    for (size_t i = 0; i < kExpiredMax; ++i) {
-      const DeliveryQueue::Attempt* const waiting = worker.queue.first_waiting(server);
-      if (waiting == nullptr || !outbox.is_expired(waiting->ref, outcome, wall)) break;
-      outbox.fail_expired(waiting->ref, outcome, wall);
-      worker.queue.drop_first_waiting(server);
-    }
-  } else {
-    worker.queue.mark_available(server);
-    ++attempt.failures;
-    if (!is_complete) worker.queue.add_delayed(attempt, now + retry_backoff(attempt.failures, env_.random.word()));
-    if (is_complete && outcome.kind != Kind::kSent) {
-      env_.log.warning("alert {}: delivery to {} failed permanently: {}", worker.alert.name(), server,
-                       without_response(outcome.reason));
-    }
+  const auto warn = [&](std::string_view what) {
+    env_.log.warning("alert {}: {} {}: {}", worker.alert.name(), server, what, without_response(outcome.reason));
+  };
+  if (outcome.is_suspect && attempt.is_decisive) {
+    outcome.kind = Kind::kRejected;
+    outcome.reason.insert(0, "rejected again, while other messages were accepted: ");
   }
+  const bool is_complete = outbox.record_attempt(attempt.ref, outcome, wall);
+  if (outcome.kind == Kind::kSent) return queue.mark_accepted(server, attempt);
+  if (outcome.scope != FailureScope::kMessage) {
+    if (outcome.is_postponed)
+      queue.postpone(server, now + *outcome.retry_after);
+    else if (queue.mark_unavailable(server, now, outcome.retry_after.value_or(Duration(0)), env_.random.word()))
+      warn("is unavailable");
+    if (!is_complete) queue.wait_for(server, attempt);
+  } else if (is_complete) {
+    queue.mark_available(server);
+    warn("did not accept a message, which is not retried");
+  } else if (queue.mark_refused(server, attempt, outcome.is_suspect, now, env_.random.word())) {
+    warn("did not accept a message, which will be retried");
+  }
+  if (outcome.kind != Kind::kRetry) return;
+  size_t expired = 0;
+  queue.remove_held_back(server, [&](const DeliveryQueue::Attempt& waiting) {
+    return ++expired <= kExpiredMax && outbox.fail_if_expired(waiting.ref, outcome, wall);
+  });
 }
 
 }  // namespace weir::alert

@@ -38,7 +38,8 @@ std::string mail_text(const Message& message, const Address& from, TimestampUs s
 // Errors: kInvalidArgument for an invalid message; kInvalidConfig for invalid options.
 Result<TransferRequest> mail_request(const Message& message, const SenderOptions& options, std::string password, TimestampUs now);
 
-// Decides whether a failure is about the message, the account or the server. Only a failure of the message is permanent.
+// Decides whether a failure is about the message, the account or the server. Of the server's replies, only an unknown mailbox is
+// a permanent rejection.
 SendOutcome mail_outcome(const TransferResult& result);
 
 }  // namespace weir::alert

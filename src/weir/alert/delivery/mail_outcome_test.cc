@@ -10,8 +10,8 @@ SendOutcome outcome_of_reply(MailStage stage, const std::string& reply) {
   return mail_outcome({.status = reply.empty() ? 0 : std::stoi(reply), .reply = reply, .failure = "failed", .stage = stage});
 }
 
-// Property: only a 5xx reply about the message is final. Fails if a wrong password or a sending limit discards mail, or if one
-// recipient's mailbox delays the others.
+// Property: only a 5xx reply about the message can be final. Fails if a wrong password or a sending limit discards mail, or if
+// one recipient's mailbox delays the others.
 TEST(MailOutcome, tells_message_account_and_server_apart) {
   using enum MailStage;
   using enum FailureScope;
@@ -26,6 +26,8 @@ TEST(MailOutcome, tells_message_account_and_server_apart) {
                {kData, "552 5.2.2 quota exceeded", kMessage},
                {kSender, "552 too large", kMessage},
                {kSender, "553 not your address", kAccount},
+               {kData, "554 5.2.252 SendAsDenied", kAccount},
+               {kRecipient, "450 4.1.8 domain not found", kAccount},
                {kLogin, "454 4.7.0 too many logins", kAccount},
                {kRecipient, "530 log in first", kAccount},
                {kData, "550 5.4.5 enough", kAccount},
@@ -37,9 +39,21 @@ TEST(MailOutcome, tells_message_account_and_server_apart) {
   for (const auto& one : cases) {
     const SendOutcome outcome = outcome_of_reply(one.stage, one.reply);
     EXPECT_EQ(outcome.scope, one.scope) << one.reply;
-    EXPECT_EQ(outcome.kind == SendOutcome::Kind::kRejected, one.scope == kMessage && one.reply[0] == '5') << one.reply;
+    EXPECT_EQ(outcome.kind == SendOutcome::Kind::kRejected || outcome.is_suspect, one.scope == kMessage && one.reply[0] == '5')
+        << one.reply;
   }
   EXPECT_EQ(mail_outcome({.is_accepted = true, .status = 250, .failure = "timeout"}).kind, SendOutcome::Kind::kSent);
+}
+
+// Property: an unknown mailbox fails at once, and a reply that may be about the sender does not.
+TEST(MailOutcome, rejects_only_unknown_mailboxes) {
+  using enum MailStage;
+  for (const char* reply :
+       {"550 5.1.1 <a@x>: Recipient address rejected", "550 5.1.10 RecipientNotFound", "550 No such user here"})
+    EXPECT_EQ(outcome_of_reply(kRecipient, reply).kind, SendOutcome::Kind::kRejected) << reply;
+  for (const char* reply : {"550 5.1.0 <a@x>: Sender address rejected: User unknown", "554 5.7.1 <a@x>: Relay access denied"})
+    EXPECT_TRUE(outcome_of_reply(kRecipient, reply).is_suspect) << reply;
+  EXPECT_TRUE(outcome_of_reply(kData, "554 Message rejected: Email address is not verified").is_suspect);
 }
 
 // Property: after a failure, one attempt at a time probes the server, and postponed alerts get the next turn. Fails if an

@@ -106,13 +106,16 @@ TEST(Mail, where_tls_is_needed) {
   EXPECT_EQ(mail_request(kMail, options, "", 0).error().code(), ErrorCode::kInvalidConfig);
 }
 
-// Property: the response status decides the outcome. Fails if a 2xx with a truncated body is sent again, or a 400 is retried.
+// Property: the response status decides the outcome. Fails if a 2xx with a truncated body is sent again, or a 404 is final.
 TEST(Webhook, classifies_responses) {
   EXPECT_EQ(webhook_outcome({.status = 204}).kind, Kind::kSent);
   EXPECT_EQ(webhook_outcome({.status = 200, .failure = "timeout"}).kind, Kind::kSent);
-  for (const int status : {400, 401, 404, 410, 304})
-    EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kRejected) << status;
-  for (const int status : {408, 429, 500, 503}) EXPECT_EQ(webhook_outcome({.status = status}).kind, Kind::kRetry) << status;
+  EXPECT_EQ(webhook_outcome({.status = 410}).kind, Kind::kRejected);
+  for (const int status : {304, 400, 401, 403, 404, 408, 409, 422, 429, 500, 503}) {
+    const SendOutcome outcome = webhook_outcome({.status = status});
+    EXPECT_TRUE(outcome.kind == Kind::kRetry && outcome.scope == FailureScope::kMessage) << status;
+    EXPECT_EQ(outcome.is_suspect, status == 400 || status == 422) << status;
+  }
   EXPECT_EQ(webhook_outcome({.status = 302, .failure = "too many", .is_rejected = true}).kind, Kind::kRejected);
   const SendOutcome away = webhook_outcome({.failure = "connection refused"});
   EXPECT_TRUE(away.kind == Kind::kRetry && away.scope == FailureScope::kServer && !away.retry_after);

@@ -3,16 +3,19 @@
 #include <algorithm>
 #include <initializer_list>
 #include <ranges>
+#include <span>
 
 #include <fmt/core.h>
 
 #include "weir/alert/delivery/mail.h"
 #include "weir/alert/delivery/template.h"
 #include "weir/alert/delivery/webhook.h"
+#include "weir/alert/firing/firing_record.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/columnar/row.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/http/text.h"
 
@@ -63,6 +66,7 @@ struct TemplateValues {
   Row builtins;
   Row all;  // the columns, which take precedence, then `builtins`
   columnar::ZoneContext zone = {};
+  std::string id_prefix = {};
 };
 
 std::string row_as_lines(const Row& row) {
@@ -79,17 +83,22 @@ std::optional<std::string_view> argument_of(const Notification& notification, st
 
 bool skips_on_doubt(const Notification& notification) { return argument_of(notification, "on_doubt") == "skip"; }
 
-std::string message_id(const Firing& firing, size_t notification, size_t recipient) {
-  std::string id = fmt::format("{:016x}", firing.id);
+// The part of their IDs that the messages of a firing share. Firing IDs are equal in all clusters that run the same alert, and
+// after a recovery other records can give a firing the ID of a lost one. The tag and a hash of the values tell those apart.
+std::string message_id_prefix(const Definition& definition, const Firing& firing, const Report& report) {
+  if (definition.message_tag == 0) return fmt::format("{:016x}", firing.id);
+  std::string values = fmt::format("{} {} ", firing.count, firing.resolved_at);
+  for (const Row& row : report.rows.empty() ? std::span(&firing.row, 1) : std::span(report.rows)) {
+    for (const auto& [name, value] : row) columnar::append_key(values, value);
+  }
+  const auto hash = static_cast<uint32_t>(firing_id({}, 0, values, firing.due));
+  return fmt::format("{:016x}_{:x}_{:08x}", firing.id, definition.message_tag, hash);
+}
+
+std::string message_id(std::string id, size_t notification, size_t recipient) {
   if (notification > 0) id += fmt::format("-{}", notification + 1);
   if (recipient > 0) id += fmt::format(".{}", recipient + 1);
   return id;
-}
-
-// Firing IDs are equal in all clusters that run the same alert on the same records.
-void add_message_tag(const Definition& definition, Message& message) {
-  if (definition.message_tag == 0) return;
-  message.id.insert(message.id.size() - receiver_of(message).size(), fmt::format("_{:x}", definition.message_tag));
 }
 
 // A truncated address, URL or header would mean something else, so the message fails.
@@ -156,7 +165,7 @@ void add_emails(const Notification& notification, size_t number, const Firing& f
     if (firing.kind == Firing::Kind::kSummary && !can_fill(recipients[i], values.builtins)) continue;
     Draft& draft = drafts.emplace_back(Draft{.message = mail});
     if (!added) draft.failure = added.error().message();
-    draft.message.id = message_id(firing, number, i);
+    draft.message.id = message_id(values.id_prefix, number, i);
     draft.message.to = fill(recipients[i], values.all, EscapeMode::kLine);
     limit_line(draft.message.to, "the address", draft);
   }
@@ -225,7 +234,7 @@ Draft webhook_draft(const Notification& notification, size_t number, const Firin
                     bool is_plain) {
   Draft draft = webhook_head(notification, values.all);
   Message& message = draft.message;
-  message.id = message_id(firing, number, 0);
+  message.id = message_id(values.id_prefix, number, 0);
   if (firing.kind == Firing::Kind::kTest) message.headers.emplace_back("Weir-Test", "true");
   std::optional<std::string_view> body = firing.resolved_at != 0 ? argument_of(notification, "resolved_body") : std::nullopt;
   if (!body) body = argument_of(notification, "body");
@@ -363,11 +372,12 @@ bool is_content_type(std::string_view header_name) { return equals_ignore_case(h
 std::vector<Draft> messages_of(const Definition& definition, const Firing& firing, const Report& report) {
   std::vector<Draft> drafts;
   const bool is_plain = is_plain_firing(definition, firing);
+  const std::string id_prefix = message_id_prefix(definition, firing, report);
   const auto may_use_builtins = [](const Notification::Argument& argument) { return argument.text.contains("alert."); };
   for (size_t i = 0; i < definition.notifications.size(); ++i) {
     const Notification& notification = definition.notifications[i];
     const bool is_email = notification.kind == Notification::Kind::kEmail;
-    TemplateValues values{{}, firing.row, message_zone(definition)};
+    TemplateValues values{{}, firing.row, message_zone(definition), id_prefix};
     if (!is_plain || std::ranges::any_of(notification.arguments, may_use_builtins))
       values.builtins = builtin_values(definition, firing, report, is_email ? kMailTextBytesMax : kWebhookTextBytesMax);
     values.all.insert(values.all.end(), values.builtins.begin(), values.builtins.end());
@@ -377,7 +387,6 @@ std::vector<Draft> messages_of(const Definition& definition, const Firing& firin
       drafts.push_back(webhook_draft(notification, i, firing, values, is_plain));
     }
   }
-  for (Draft& draft : drafts) add_message_tag(definition, draft.message);
   return drafts;
 }
 
@@ -400,8 +409,7 @@ std::vector<Message> webhooks_of(const Definition& definition, const Firing& fir
     const Notification& notification = definition.notifications[i];
     if (notification.kind == Notification::Kind::kEmail || !can_fill_address(notification, firing.row)) continue;
     messages.push_back(webhook_head(notification, firing.row).message);
-    messages.back().id = message_id(firing, i, 0);
-    add_message_tag(definition, messages.back());
+    messages.back().id = message_id({}, i, 0);
   }
   return messages;
 }

@@ -23,8 +23,8 @@ struct Draft {
 std::vector<Draft> messages_of(const Definition& definition, const Firing& firing, const Report& report = {});
 // The part of a message's ID that is the same in all messages of an alert to one receiver.
 std::string_view receiver_of(const Message& message);
-// Returns the ID, URL and headers of the firing's webhooks. The firing may be from an earlier definition, so a webhook that needs
-// a column missing from its row is skipped.
+// Returns the receiver_of(), URL and headers of the firing's webhooks. The firing may be from an earlier definition, so a webhook
+// that needs a column missing from its row is skipped.
 std::vector<Message> webhooks_of(const Definition& definition, const Firing& firing);
 
 // Whether the addresses, URLs or headers of a notification use the column.

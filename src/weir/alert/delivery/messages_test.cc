@@ -45,6 +45,21 @@ TEST(Messages, recipients) {
   EXPECT_NE(two.at(0).message.id, two.at(1).message.id);
 }
 
+// Property: a repeated message has the same ID, which is also in the default body, and other values give another ID. Fails if a
+// receiver that deduplicates would drop a new message whose firing has the ID of a lost one.
+TEST(Messages, ids_depend_on_the_values) {
+  Definition definition = notifying({{"url", "http://h/"}});
+  definition.message_tag = 0xabc;
+  const auto message = [&](const std::string& kind, uint64_t count) {
+    const columnar::Value value{{columnar::TypeKind::kText}, kind};
+    return messages_of(definition, {.id = 1, .row = {{"kind", value}}, .count = count}).at(0).message;
+  };
+  EXPECT_EQ(message("look", 1).id, "0000000000000001_abc_47ed4fd8");
+  EXPECT_THAT(message("look", 1).body, testing::HasSubstr("\"id\":\"" + message("look", 1).id + '"'));
+  EXPECT_NE(message("buy", 1).id, message("look", 1).id);
+  EXPECT_NE(message("look", 2).id, message("look", 1).id);
+}
+
 // Property: no value can redirect a request to another endpoint. Fails if a dot segment or an empty segment is sent, or if a URL
 // is truncated.
 TEST(Messages, values_in_urls) {

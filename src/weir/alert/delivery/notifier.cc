@@ -18,6 +18,7 @@ constexpr size_t kNotifierTimersMax = 512;  // per step
 constexpr size_t kDedupKeyBytes = 16;
 constexpr std::string_view kSequenceKey = "message sequence";
 constexpr std::string_view kLastSummaryKey = "last summary";
+constexpr const char* kFiringNotDelivered = "not sent, because the firing was not delivered";
 
 // Only what a later message needs, because the history may have evicted the firing by then.
 std::string row_record_bytes(const FiringRecord& record, uint64_t count) {
@@ -33,13 +34,12 @@ FiringRecord derived_record(Firing::Kind kind, const FiringRecord& first, uint64
           .schema = first.schema};
 }
 
-bool has_failed_for(const FiringRecord& record, std::string_view receiver) {
-  for (size_t i = 0; i < record.deliveries.size(); ++i) {
-    if ((record.deliveries[i].has_failed || record.deliveries[i].is_withdrawn) &&
-        receiver_of(record.firing.messages[i]) == receiver)
-      return true;
+// The delivery of `record` to the receiver of `message`; that of a new message if there is none.
+Delivery delivery_to(const FiringRecord* record, const Message& message) {
+  for (size_t i = 0; record != nullptr && i < record->deliveries.size(); ++i) {
+    if (receiver_of(record->firing.messages[i]) == receiver_of(message)) return record->deliveries[i];
   }
-  return false;
+  return {};
 }
 
 }  // namespace
@@ -70,6 +70,7 @@ void Notifier::on_restored() {
   }
   if (definition_.policy.withdraws_on_resolve && !firings_.is_empty()) timers_.insert({streams::kNoTime, Kind::kWatched, {}});
   schedule_withdrawals();
+  schedule_resend();
   if (definition_.policy.reminder_us == 0) return;
   for (const std::string& name : state_.names(Kind::kIncident))
     timers_.insert({reminder_time(*state_.find(Kind::kIncident, name)), Kind::kIncident, name});
@@ -86,6 +87,7 @@ void Notifier::expire_timers(const Moment& at) {
     if (timer.kind == Kind::kSummary) return send_summary(at);
     if (timer.kind == Kind::kIncident) return remind(timer.name, at);
     if (timer.kind == Kind::kWatched) return watch_pending(at);
+    if (timer.kind == Kind::kResend) return continue_resend(at);
     timer.kind == Kind::kWithdrawn ? withdraw(parse_firing_key(timer.name), at) : check(timer.name, at);
   }
 }
@@ -347,8 +349,10 @@ void Notifier::send(FiringRecord& record, const Report& report, const Moment& at
   shown.alert = definition_.name;
   shown.row = current_columns(record);
   std::vector<Draft> drafts = messages_of(definition_, shown, report);
-  if (unreached != nullptr)
-    std::erase_if(drafts, [&](const Draft& draft) { return has_failed_for(*unreached, receiver_of(draft.message)); });
+  std::erase_if(drafts, [&](const Draft& draft) {
+    const Delivery earlier = delivery_to(unreached, draft.message);
+    return earlier.is_withdrawn || (earlier.has_failed && !earlier.is_kept());
+  });
   if (definition_.policy.sends_resolved) {
     record.dedup_key = report.dedup_key;
     record.sequence = find_metadata(metadata_, kSequenceKey).value_or(0) + 1;
@@ -357,13 +361,19 @@ void Notifier::send(FiringRecord& record, const Report& report, const Moment& at
   firing.state = drafts.empty() ? Firing::State::kSent : Firing::State::kPending;
   if (drafts.empty() && firing.kind != Firing::Kind::kFiring && firing.kind != Firing::Kind::kReminder) {
     firing.state = Firing::State::kFailed;
-    firing.last_error = firing.kind == Firing::Kind::kSummary ? "not sent, because every receiver depends on a column"
-                                                              : "not sent, because the firing was not delivered";
+    firing.last_error =
+        firing.kind == Firing::Kind::kSummary ? "not sent, because every receiver depends on a column" : kFiringNotDelivered;
   }
   record.deliveries.assign(drafts.size(), {.has_headers = true});
   for (size_t i = 0; i < drafts.size(); ++i) {
     firing.messages.push_back(std::move(drafts[i].message));
-    if (drafts[i].failure) complete_message(record, i, drafts[i].failure, at.now);
+    const Delivery earlier = delivery_to(unreached, firing.messages[i]);
+    if (drafts[i].failure) {
+      complete_message(record, i, drafts[i].failure, at.now);
+    } else if (earlier.is_kept()) {
+      // A RESEND that has yet to be applied to the firing also covers its resolution.
+      keep_failed_message(record, i, kFiringNotDelivered, is_resent(earlier) ? resent_us_ : at.now);
+    }
   }
   finish(record, at);
 }
@@ -374,7 +384,7 @@ void Notifier::finish(const FiringRecord& record, const Moment& at) {
     return observer_->on_outcome(firings_.to_firing(record), record.deliveries);
   }
   firings_.put(record);
-  if (record.is_open()) outbox_.add(record.key(), at.epoch);
+  if (record.is_open()) outbox_.add(record, at.epoch);
 }
 
 }  // namespace weir::alert

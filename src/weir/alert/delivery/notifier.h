@@ -1,5 +1,5 @@
 // Decides which messages the firings of an alert cause: applies silences, then grouping, then the hourly limit, and notifies
-// resolutions and reminders. Also withdraws messages.
+// resolutions and reminders. Also withdraws and resends messages.
 //
 //   firing --silence matches--> silenced --silence ends, row exists--> (fires again)
 //          --GROUP--> queued --wait ends--> (as below, together with its group)
@@ -9,12 +9,13 @@
 // Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
-// - Only silences, withdrawals and overdue reminders use the wall clock. Without them, the same firings give the same messages
-// with the same IDs.
+// - Only silences, withdrawals, RESEND and overdue reminders use the wall clock. Without them, the same firings give the same
+//   messages with the same IDs.
 // - All state is in the metadata table and the FiringStore. The timers are derived from it after a restart.
 // - A queued firing, and a silenced one whose row exists, is never evicted from the FiringStore.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -69,6 +70,8 @@ class Notifier {
   void set_silences(const std::vector<Silence>& silences);
   // The matching messages are not sent from now on. Their firings change in the next tick.
   void set_withdrawals(const std::vector<Withdrawal>& withdrawals);
+  // The kept messages that had failed by `resent_us` become pending in the next tick.
+  void set_resent(TimestampUs resent_us);
   // Whether a silence has changed or ended since review_silences().
   bool needs_review(TimestampUs now) const { return now >= next_review_at_; }
   // Schedules a check of the silenced firings at `tick`.
@@ -86,6 +89,13 @@ class Notifier {
     Kind kind;  // kHeld for check(), kWatched for watch_pending(), or that of the entry
     std::string name;
     friend auto operator<=>(const Timer&, const Timer&) = default;
+  };
+
+  // The work that is left of a RESEND.
+  struct Resend {
+    std::vector<FiringKey> firings;  // the next one is at the end
+    // By sequence_name(): the last message after which its receiver agrees with the alert on whether the incident is open.
+    std::map<std::string, int64_t> last_sequences;
   };
 
   // The row of `record` with the columns of the current definition. Those that it lacks are NULL.
@@ -106,6 +116,11 @@ class Notifier {
   // For the firings from before the alert had the option on_resolve.
   void watch_pending(const Moment& at);
   void withdraw(const FiringKey& firing, const Moment& at);
+  void schedule_resend();
+  Resend plan_resend() const;
+  void continue_resend(const Moment& at);
+  void resend(const FiringKey& firing, const Moment& at);
+  bool is_resent(const Delivery& delivery) const { return delivery.is_kept() && delivery.completed_at <= resent_us_; }
   bool has_incidents() const { return definition_.policy.sends_resolved || definition_.policy.reminder_us > 0; }
   TimestampUs reminder_time(const Entry& incident) const;
   void remind(const std::string& dedup_key, const Moment& at);
@@ -119,8 +134,8 @@ class Notifier {
   bool try_count_message(TimestampUs tick);
   void suppress(FiringRecord& record, const Moment& at);
   void send_summary(const Moment& at);
-  // Creates the messages of `record`, stores it and passes it to the outbox. `unreached` is a firing whose failed receivers are
-  // skipped, or null.
+  // Creates the messages of `record`, stores it and passes it to the outbox. `unreached` is the firing of a resolution, or null.
+  // Where its message was not delivered, neither is the new one.
   void send(FiringRecord& record, const Report& report, const Moment& at, const FiringRecord* unreached = nullptr);
 
   const Definition& definition_;
@@ -134,6 +149,8 @@ class Notifier {
   std::set<Timer> timers_;
   std::vector<Silence> silences_;
   std::vector<Withdrawal> withdrawals_ = definition_.withdrawals;
+  TimestampUs resent_us_ = definition_.resent_us;
+  std::optional<Resend> resend_;
   TimestampUs next_review_at_ = INT64_MAX;  // wall clock time
   bool tracks_keys_ = false;                // false while no key has been held or open, which saves the lookups
 };

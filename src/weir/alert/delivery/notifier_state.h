@@ -35,6 +35,7 @@ class NotifierState {
     kLimit = 'L',      // `data` has a time and a number of messages for each minute of the last hour
     kSummary = 'S',    // the `count` of suppressed firings and the `time` of the summary; `firing` has its ID and the first time
     kExample = 'E',    // by number: `data` is the record of a suppressed `firing`
+    kResend = 'Z',     // not stored: the timer of a RESEND, which follows those of withdrawals
   };
   struct Entry {
     int64_t count = 0;

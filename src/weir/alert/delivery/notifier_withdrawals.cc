@@ -1,4 +1,4 @@
-// Withdraws pending and queued firings, on request or because their row has disappeared.
+// Withdraws pending, queued and failed firings, on request or because their row has disappeared.
 #include <algorithm>
 
 #include <fmt/core.h>
@@ -31,8 +31,10 @@ void Notifier::schedule_withdrawals() {
   const auto is_of_group = [this](const Silence::Match& match) {
     return std::ranges::count(definition_.policy.group_by, definition_.plan->schema->find(match.column).value_or(SIZE_MAX)) > 0;
   };
-  for (const FiringKey& firing : unsent_firings()) {
-    const std::optional<FiringRecord> record = firings_.find_open(firing, false);
+  std::vector<FiringKey> firings = unsent_firings();
+  std::ranges::copy(firings_.failed_keys(), std::back_inserter(firings));
+  for (const FiringKey& firing : firings) {
+    const std::optional<FiringRecord> record = firings_.find_unsent(firing, false);
     if (!record) continue;
     const Row row = current_columns(*record);
     const std::string id = fmt::format("{:016x}", firing.id);
@@ -64,8 +66,8 @@ void Notifier::watch_pending(const Moment& at) {
 void Notifier::withdraw(const FiringKey& firing, const Moment& at) {
   const std::string name = bytes_of(firing);
   state_.take(Kind::kWithdrawn, name);
-  std::optional<FiringRecord> record = firings_.find_open(firing);
-  if (!record || (!record->is_open() && record->firing.state != Firing::State::kQueued)) return;
+  std::optional<FiringRecord> record = firings_.find_unsent(firing);
+  if (!record || (!record->is_open() && !record->has_kept_message() && record->firing.state != Firing::State::kQueued)) return;
   if (!outbox_.withdraw(*record, at.now)) {
     state_.put(Kind::kWithdrawn, name, {});
     timers_.insert({at.tick + kTickUs, Kind::kWithdrawn, name});

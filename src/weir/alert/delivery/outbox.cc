@@ -21,24 +21,53 @@ std::string expiry_reason(const SendOutcome& outcome) {
   return "delivery failed for " + (days == 1 ? "24 hours" : std::to_string(days) + " days") + ": " + outcome.reason;
 }
 
-std::string sequence_name(const FiringRecord& record, size_t number) {
-  return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
+std::vector<size_t> pending_messages(const FiringRecord& record) {
+  std::vector<size_t> numbers;
+  for (size_t i = 0; i < record.deliveries.size(); ++i) {
+    if (!record.deliveries[i].is_complete) numbers.push_back(i);
+  }
+  return numbers;
 }
 
-// Completes a message that the receiver may or may not have. The firing's error lists all such receivers.
+// The firing's error lists all receivers that may or may not have their message.
+void note_unknown_outcome(Firing& firing, const Message& message) {
+  if (firing.state == Firing::State::kFailed) return;
+  firing.last_error = firing.state == Firing::State::kUnknown ? firing.last_error + ", " : std::string(kNotRepeated);
+  firing.last_error += message.is_email ? message.to : "the webhook of message " + message.id;  // a URL may be secret
+  firing.state = Firing::State::kUnknown;
+}
+
+// Completes a message that the receiver may or may not have.
 void skip_message(FiringRecord& record, size_t number, TimestampUs now) {
-  Firing& firing = record.firing;
-  const Message& message = firing.messages[number];
   record.deliveries[number].is_unknown = true;
-  if (firing.state != Firing::State::kFailed) {
-    firing.last_error = firing.state == Firing::State::kUnknown ? firing.last_error + ", " : std::string(kNotRepeated);
-    firing.last_error += message.is_email ? message.to : "the webhook of message " + message.id;  // a URL may be secret
-    firing.state = Firing::State::kUnknown;
-  }
+  note_unknown_outcome(record.firing, record.firing.messages[number]);
   complete_message(record, number, std::nullopt, now);
 }
 
+// It retains its error and the time of its failure.
+void withdraw_kept_message(Delivery& delivery) {
+  delivery.has_failed = delivery.has_headers = false;
+  delivery.is_withdrawn = true;
+}
+
+// Derives the state of a firing from its messages, after some of them have ceased to be failed.
+void update_state(FiringRecord& record) {
+  Firing& firing = record.firing;
+  firing.state = record.is_open() ? Firing::State::kPending : Firing::State::kWithdrawn;
+  if (record.is_open()) firing.last_error.clear();
+  for (size_t i = 0; i < record.deliveries.size(); ++i) {
+    if (record.deliveries[i].is_unknown) note_unknown_outcome(firing, firing.messages[i]);
+    if (!record.deliveries[i].has_failed) continue;
+    firing.state = Firing::State::kFailed;
+    firing.last_error = record.deliveries[i].error;
+  }
+}
+
 }  // namespace
+
+std::string sequence_name(const FiringRecord& record, size_t number) {
+  return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
+}
 
 void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now) {
   Firing& firing = record.firing;
@@ -57,8 +86,30 @@ void complete_message(FiringRecord& record, size_t number, const std::optional<s
   firing.updated_at = now;
 }
 
+void keep_failed_message(FiringRecord& record, size_t number, const std::string& failure, TimestampUs now) {
+  complete_message(record, number, failure, now);
+  record.deliveries[number].has_headers = true;
+}
+
 bool is_wholly_withdrawn(const FiringRecord& record) {
   return record.firing.state == Firing::State::kWithdrawn && std::ranges::all_of(record.deliveries, &Delivery::is_withdrawn);
+}
+
+void Outbox::add(const FiringRecord& record, uint64_t epoch) {
+  uncommitted_.push_back({epoch, record.key(), pending_messages(record)});
+}
+
+void Outbox::resend(FiringRecord& record, std::vector<size_t> wanted, const std::vector<size_t>& obsolete, TimestampUs since,
+                    uint64_t epoch) {
+  for (const size_t number : obsolete) withdraw_kept_message(record.deliveries[number]);
+  for (const size_t number : wanted) {
+    WEIR_ASSERT(record.deliveries[number].is_kept(), record.firing.id);
+    record.deliveries[number] = {.has_headers = true, .attempts = record.deliveries[number].attempts};
+  }
+  update_state(record);
+  record.firing.updated_at = since;
+  firings_.put(record);
+  if (!wanted.empty()) uncommitted_.push_back({epoch, record.key(), std::move(wanted)});
 }
 
 void Outbox::on_progress(const CatchUpHold::Progress& at) {
@@ -81,50 +132,70 @@ bool Outbox::withdraw(FiringRecord& record, TimestampUs now) {
   record.firing.updated_at = now;
   record.is_held = false;
   for (size_t i = 0; i < record.deliveries.size(); ++i) {
+    if (record.deliveries[i].is_kept()) withdraw_kept_message(record.deliveries[i]);
     if (record.deliveries[i].is_complete) continue;
     record.deliveries[i].is_withdrawn = true;
     complete_message(record, i, std::nullopt, now);
     leave_sequence(record, i);
+    forget_failure(record, i);
   }
   ready_signal_.notify_all();
   return true;
 }
 
 void Outbox::on_durable(uint64_t epoch) {
-  for (; !uncommitted_.empty() && uncommitted_.front().epoch <= epoch; uncommitted_.pop_front())
-    release(uncommitted_.front().key);
+  for (; !uncommitted_.empty() && uncommitted_.front().epoch <= epoch; uncommitted_.pop_front()) {
+    // The firing may have been withdrawn.
+    if (const auto record = firings_.find_open(uncommitted_.front().key, false)) release(*record, uncommitted_.front().messages);
+  }
 }
 
 void Outbox::on_restored() {
   ready_.clear();
   sequences_.clear();
+  first_failures_.clear();
+  failing_times_.clear();
   const std::vector<FiringKey> keys = firings_.pending_keys();
   hold_ = {};
   std::vector<std::pair<int64_t, size_t>> order;
   for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i], false)->sequence, i);
   std::ranges::sort(order);
-  for (const auto& [sequence, i] : order) release(keys[i]);
+  for (const auto& [sequence, i] : order) {
+    const FiringRecord record = *firings_.find_open(keys[i], false);
+    release(record, pending_messages(record));
+  }
 }
 
-void Outbox::release(const FiringKey& key) {
-  const auto record = firings_.find_open(key, false);
-  if (!record) return;  // withdrawn
-  for (size_t i = 0; i < record->deliveries.size(); ++i) {
-    if (record->deliveries[i].is_complete) continue;
-    if (!record->dedup_key.empty()) {
-      std::vector<MessageRef>& sequence = sequences_[sequence_name(*record, i)];
-      sequence.push_back({key, i});
+void Outbox::release(const FiringRecord& record, const std::vector<size_t>& messages) {
+  for (const size_t i : messages) {
+    // The time of the first failure is not stored.
+    if (!record.deliveries[i].error.empty()) note_failure(record, i, record.firing.updated_at);
+    if (!record.dedup_key.empty()) {
+      std::vector<MessageRef>& sequence = sequences_[sequence_name(record, i)];
+      sequence.push_back({record.key(), i});
       if (sequence.size() > 1) continue;
     }
-    ready_.push_back({key, i});
+    ready_.push_back({record.key(), i});
   }
   ready_signal_.notify_all();
+}
+
+void Outbox::note_failure(const FiringRecord& record, size_t number, TimestampUs at) {
+  if (first_failures_.try_emplace({record.firing.id, number}, at).second) failing_times_.insert(at);
+}
+
+void Outbox::forget_failure(const FiringRecord& record, size_t number) {
+  const auto failure = first_failures_.extract({record.firing.id, number});
+  if (!failure.empty()) failing_times_.erase(failing_times_.find(failure.mapped()));
 }
 
 void Outbox::store(const FiringRecord& record, size_t number) {
   firings_.put(record);
   has_changed_ = true;
-  if (record.deliveries[number].is_complete) leave_sequence(record, number);
+  if (record.deliveries[number].is_complete) {
+    leave_sequence(record, number);
+    forget_failure(record, number);
+  }
   if (!record.is_open()) stopped_.erase(record.firing.id);
 }
 
@@ -161,10 +232,10 @@ Message Outbox::message(const FiringRecord& record, size_t number) const {
   const bool has_headers = record.deliveries[number].has_headers;
   std::vector<Message> current = webhooks_of(definition_, firings_.to_firing(record));
   // Among several webhooks with the same URL, prefer the one in the same position.
-  std::ranges::rotate(current, std::ranges::find(current, message.id, &Message::id));
+  std::ranges::rotate(current, std::ranges::find(current, receiver_of(message), &receiver_of));
   const auto same = std::ranges::find_if(current, [&](const Message& one) {
-    return one.to == message.to ||
-           (!has_headers && one.id == message.id && parts_of(one.to).origin() == parts_of(message.to).origin());
+    return one.to == message.to || (!has_headers && receiver_of(one) == receiver_of(message) &&
+                                    parts_of(one.to).origin() == parts_of(message.to).origin());
   });
   if (same == current.end()) return message;
   // The body has already been built, so it keeps its content type.
@@ -195,11 +266,6 @@ bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
   return !delivery.is_complete;
 }
 
-bool Outbox::is_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) const {
-  const auto record = firings_.find_open(ref.firing, false);
-  return !record || is_past_retry_time(record->firing, outcome, now);
-}
-
 bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
   FiringRecord record = open_record(ref);
   Firing& firing = record.firing;
@@ -210,23 +276,26 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   if (outcome.kind == SendOutcome::Kind::kSent) {
     complete_message(record, ref.message, std::nullopt, now);
   } else if (outcome.kind == SendOutcome::Kind::kRejected) {
-    complete_message(record, ref.message, outcome.reason, now);
+    keep_failed_message(record, ref.message, outcome.reason, now);
   } else if (outcome.is_in_doubt && firing.messages[ref.message].skips_on_doubt) {
     skip_message(record, ref.message, now);
   } else if (is_past_retry_time(firing, outcome, now)) {
-    complete_message(record, ref.message, expiry_reason(outcome), now);
-  } else if (firing.state == Firing::State::kPending) {
-    firing.last_error = outcome.reason;
+    keep_failed_message(record, ref.message, expiry_reason(outcome), now);
+  } else {
+    if (firing.state == Firing::State::kPending) firing.last_error = outcome.reason;
+    note_failure(record, ref.message, now);
   }
   store(record, ref.message);
   return delivery.is_complete;
 }
 
-void Outbox::fail_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
-  if (!is_wanted(ref)) return;
+bool Outbox::fail_if_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
+  if (!is_wanted(ref)) return true;
   FiringRecord record = open_record(ref);
-  complete_message(record, ref.message, expiry_reason(outcome), now);
+  if (!is_past_retry_time(record.firing, outcome, now)) return false;
+  keep_failed_message(record, ref.message, expiry_reason(outcome), now);
   store(record, ref.message);
+  return true;
 }
 
 }  // namespace weir::alert

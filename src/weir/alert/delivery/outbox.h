@@ -5,8 +5,9 @@
 // Shard: runs on the job's shard.
 //
 // Invariants:
-// - A message is released only after the epoch that created it is durable, and only once until the next restart.
-// - Until a message is sent or fails permanently, its firing stays in the store's table, which the epoch log persists.
+// - A message is released only after the epoch that created or resent it is durable, and only once until it is complete or the
+//   job restarts.
+// - Until a message is sent or withdrawn, its firing stays in the store's tables, which the epoch log persists.
 // - Messages with the same deduplication key and receiver are released one at a time, so a resolution never overtakes its firing.
 #pragma once
 
@@ -28,6 +29,11 @@ namespace weir::alert {
 // Marks message `number` as sent, or as failed with the reason `failure`. `now` is the wall clock time.
 void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
 
+// Like complete_message(), for a failed message that RESEND can send.
+void keep_failed_message(FiringRecord& record, size_t number, const std::string& failure, TimestampUs now);
+// The name that the messages with the same deduplication key and receiver share.
+std::string sequence_name(const FiringRecord& record, size_t number);
+
 // Whether the firing was withdrawn before any of its messages was complete.
 bool is_wholly_withdrawn(const FiringRecord& record);
 
@@ -36,8 +42,11 @@ class Outbox {
   // Both arguments must outlive this object.
   Outbox(const Definition& definition, FiringStore& firings) : definition_(definition), firings_(firings) {}
 
-  // Records that `epoch` created messages for the firing `key`.
-  void add(const FiringKey& key, uint64_t epoch) { uncommitted_.push_back({epoch, key}); }
+  // Records that `epoch` created the pending messages of `record`.
+  void add(const FiringRecord& record, uint64_t epoch);
+  // Makes the kept messages `wanted` pending again as of `since`, withdraws those in `obsolete`, and stores `record`.
+  void resend(FiringRecord& record, std::vector<size_t> wanted, const std::vector<size_t>& obsolete, TimestampUs since,
+              uint64_t epoch);
   bool has_uncommitted() const { return !uncommitted_.empty(); }
   void on_durable(uint64_t epoch);
   void on_restored();
@@ -62,7 +71,7 @@ class Outbox {
   // False if the message has been withdrawn since next() returned it. No attempt may then begin.
   bool is_wanted(const MessageRef& ref) const;
   void stop_sending(const FiringKey& key) { stopped_.insert(key.id); }
-  // Completes the pending messages of `record`, which the caller stores. Returns false while one of them is being sent.
+  // Withdraws the pending and kept messages of `record`, which the caller stores. Returns false while one of them is being sent.
   bool withdraw(FiringRecord& record, TimestampUs now);
 
   // Sets or clears the mark that must be durable before an attempt begins. record_attempt() clears it too.
@@ -71,12 +80,13 @@ class Outbox {
   // with an unknown outcome. Returns true if the message must be sent.
   bool resolve_doubt(const MessageRef& ref, TimestampUs now);
 
-  // Whether the message has been pending for longer than the retry time of `outcome`.
-  bool is_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) const;
-  // Returns true if the message was sent or failed permanently, and false if it must be retried. `now` is the wall clock time.
+  // Returns true if the message is complete, and false if it must be retried. `now` is the wall clock time.
   bool record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
-  // Fails an expired message without another attempt. `outcome` tells why its server is unavailable.
-  void fail_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
+  // Fails a message that has been pending for longer than the retry time of `outcome`, which another message to its server had.
+  // Returns false if the message must still be sent.
+  bool fail_if_expired(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
+  // The wall clock time since which a pending message has been failing, or 0.
+  TimestampUs failing_since() const { return failing_times_.empty() ? 0 : *failing_times_.begin(); }
   // Whether the outbox has changed since it was last stored.
   bool has_changed() const { return has_changed_; }
   void mark_stored() { has_changed_ = false; }
@@ -85,8 +95,11 @@ class Outbox {
   struct Uncommitted {
     uint64_t epoch;
     FiringKey key;
+    std::vector<size_t> messages;
   };
-  void release(const FiringKey& key);
+  void release(const FiringRecord& record, const std::vector<size_t>& messages);
+  void note_failure(const FiringRecord& record, size_t number, TimestampUs at);
+  void forget_failure(const FiringRecord& record, size_t number);
   // Stores `record` after an attempt of its message `number`.
   void store(const FiringRecord& record, size_t number);
   void leave_sequence(const FiringRecord& record, size_t number);
@@ -99,7 +112,9 @@ class Outbox {
   std::map<std::string, std::vector<MessageRef>> sequences_;  // only the first message of each has been released
   runtime::WaitQueue ready_signal_;
   bool has_changed_ = false;
-  std::set<uint64_t> stopped_;  // the firings that are about to be withdrawn
+  std::set<uint64_t> stopped_;                                         // the firings that are about to be withdrawn
+  std::map<std::pair<uint64_t, size_t>, TimestampUs> first_failures_;  // of pending messages, by firing ID and number
+  std::multiset<TimestampUs> failing_times_;                           // the values of `first_failures_`
   CatchUpHold hold_;
 };
 

@@ -13,7 +13,7 @@ inline constexpr std::chrono::days kRetryTime{1};
 inline constexpr std::chrono::days kMailRetryTime{5};
 inline constexpr std::chrono::days kSendingLimitRetryTime{30};
 
-// What a failure is about. Unless it is the message, other messages to the same server would fail too.
+// Whom a failure affects. With kMessage, the server may accept other messages; otherwise they would fail too.
 enum class FailureScope : uint8_t { kMessage, kAccount, kServer };
 
 struct SendOutcome {
@@ -25,6 +25,7 @@ struct SendOutcome {
   std::optional<Duration> retry_after;  // a webhook's Retry-After, or the node's backoff from the mail server
   FailureScope scope = FailureScope::kMessage;
   std::chrono::days retry_time = kRetryTime;  // a message that has been pending for longer fails
+  bool is_suspect = false;                    // the refusal blames the message if the server accepts others (delivery_rule.h)
   bool is_in_doubt = false;                   // the message was transmitted, but no response arrived
   bool is_postponed = false;                  // the server was not contacted; `reason` is from another message's attempt
 };

@@ -36,6 +36,9 @@ SendOutcome outcome_of(const Error& error) {
           .scope = is_message ? FailureScope::kMessage : FailureScope::kServer};
 }
 
+// The receiver may correct a redirect that cannot be followed.
+SendOutcome refused_redirect(std::string reason) { return {.kind = SendOutcome::Kind::kRetry, .reason = std::move(reason)}; }
+
 struct MailConnection {
   std::unique_ptr<TransferSession> session = std::make_unique<TransferSession>();
   size_t mails = 0;
@@ -60,9 +63,22 @@ class TransferCanceller final : public runtime::StopCallback {
 
 }  // namespace
 
+SendOutcome no_mail_server_outcome() {
+  return {.kind = SendOutcome::Kind::kRetry,
+          .reason = "no mail server is configured; set weir.smtp.url on every node, to a server or, for local tests, to inbox",
+          .scope = FailureScope::kServer,
+          .retry_time = kMailRetryTime,
+          .is_postponed = true};
+}
+
 struct Sender::State {
   State(runtime::Environment& env, SenderOptions given) : env(env), options(std::move(given)) {
     libcurl();  // now, because a later load could find no free file descriptor
+    discard_token();
+  }
+
+  void discard_token() {
+    if (options.smtp_tokens != nullptr) tokens = options.smtp_tokens->bind(env);
   }
 
   struct Attempt {
@@ -72,6 +88,7 @@ struct Sender::State {
     bool was_processed = false;  // a webhook has responded with 303
   };
   Task<SendOutcome> send_mail(Message message, Attempt* attempt);
+  Task<std::optional<SendOutcome>> log_in_and_submit(TransferRequest request, Attempt* attempt, runtime::StopToken stop);
   Task<SendOutcome> call_webhook(Message message, Attempt* attempt);
   Task<Result<std::string>> password();
   Task<Result<std::string>> ca_certificates();
@@ -85,6 +102,7 @@ struct Sender::State {
   http::OutboundDialer dialer{env, options.outbound};
   runtime::Semaphore mail_permits{kMailsMax};
   MailBackoff mail_backoff;
+  std::shared_ptr<auth::TokenSource> tokens;     // null unless Weir requests XOAUTH2 tokens
   std::vector<MailConnection> idle_connections;  // oldest first
   // Null in a simulation.
   std::unique_ptr<runtime::WorkerPool> mail_threads = runtime::make_worker_pool(env, {.threads = kMailsMax});
@@ -171,8 +189,25 @@ Task<std::optional<TransferResult>> Sender::State::submit_mail(TransferRequest r
   co_return result;
 }
 
+// Returns nullopt if the attempt was interrupted.
+Task<std::optional<SendOutcome>> Sender::State::log_in_and_submit(TransferRequest request, Attempt* attempt,
+                                                                  runtime::StopToken stop) {
+  const std::shared_ptr<auth::TokenSource> source = tokens;  // another attempt may replace it
+  if (source != nullptr) {
+    const Result<auth::Secret> token = co_await source->next(Deadline::at(env.executor.now() + options.timeout), stop);
+    if (!token && stop.stop_requested()) co_return std::nullopt;
+    if (!token) co_return outcome_of(Error(ErrorCode::kUnavailable, "mail account error: " + token.error().message()));
+    request.bearer_token = token->reveal();
+  }
+  const std::optional<TransferResult> result = co_await submit_mail(std::move(request), attempt);
+  if (!result) co_return std::nullopt;
+  // A token can be revoked before it expires.
+  if (!result->is_accepted && result->stage == MailStage::kLogin && source == tokens) discard_token();
+  co_return mail_outcome(*result);
+}
+
 Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
-  if (options.smtp_url.empty()) co_return SendOutcome{};
+  if (options.smtp_url.empty()) co_return options.delivers_to_inbox ? SendOutcome{} : no_mail_server_outcome();
   const runtime::StopToken stop = attempt->guard.job != nullptr ? attempt->guard.drain : attempt->stop;
   const Result<void> permitted = co_await mail_permits.acquire(env.executor, 1, Deadline::never(), stop);
   if (!permitted) co_return stopped();
@@ -186,18 +221,19 @@ Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
   using enum MailBackoff::Admission;
   const MailBackoff::Admission admission = attempt->guard.job == nullptr ? kNormal : mail_backoff.admit(env.executor.now());
   if (admission == kPostponed) co_return mail_backoff.postponed_outcome(env.executor.now());
-  const std::optional<TransferResult> result = co_await submit_mail(std::move(*request), attempt);
-  if (result) co_return mail_backoff.finish(admission, mail_outcome(*result), env.executor.now(), env.random.word());
+  const std::optional<SendOutcome> outcome = co_await log_in_and_submit(std::move(*request), attempt, stop);
+  if (outcome) co_return mail_backoff.finish(admission, *outcome, env.executor.now(), env.random.word());
   mail_backoff.abandon(admission);
   co_return stopped();
 }
 
 Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt) {
   Result<TransferRequest> request = webhook_request(message, options);
-  if (request && !options.calls_webhooks) co_return SendOutcome{};
+  if (!request) co_return outcome_of(request.error());
+  if (!options.calls_webhooks) co_return SendOutcome{};
   Result<std::string> certificates = co_await ca_certificates();
   if (!certificates) co_return outcome_of(certificates.error());
-  if (request) request->ca_certificates = std::move(*certificates);
+  request->ca_certificates = std::move(*certificates);
   for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
     const UrlParts url = parts_of(request->url);
     const std::optional<runtime::Endpoint> receiver = runtime::Endpoint::parse(url.host + ":" + url.port);
@@ -216,12 +252,14 @@ Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt)
     const bool may_be_from_proxy = request->proxy != nullptr && url.scheme == "http" && !options.proxy.authorization().empty();
     if (may_be_from_proxy && result->status == 401)
       co_return outcome_of(Error(ErrorCode::kUnavailable, "the receiver or " + http::proxy_rejection(result->status)));
+    // The receiver has processed the message, and would process each retry.
+    if (attempt->was_processed && result->status >= 400 && result->status < 500)
+      co_return SendOutcome{.kind = SendOutcome::Kind::kRejected, .reason = result->reply};
     if (!is_redirect(*result)) co_return webhook_outcome(*result);
     request = make_redirect_request(message, *request, *result);
     attempt->may_have_arrived = attempt->was_processed = request && request->is_get;
   }
-  if (!request) co_return outcome_of(request.error());
-  co_return SendOutcome{.kind = SendOutcome::Kind::kRejected, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
+  co_return refused_redirect(request ? fmt::format("more than {} redirects", kRedirectsMax) : request.error().message());
 }
 
 Sender::Sender(runtime::Environment& env, SenderOptions options) : state_(std::make_unique<State>(env, std::move(options))) {}
@@ -230,10 +268,13 @@ Sender::~Sender() = default;
 Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop, SendGuard guard) {
   const MonoTime began = state_->env.executor.now();
   State::Attempt attempt{std::move(stop), std::move(guard)};
+  const bool is_repeatable_webhook = !message.is_email && !message.skips_on_doubt;
   Task<SendOutcome> sending =
       message.is_email ? state_->send_mail(std::move(message), &attempt) : state_->call_webhook(std::move(message), &attempt);
   SendOutcome outcome = co_await std::move(sending);
   outcome.is_in_doubt = outcome.kind == SendOutcome::Kind::kRetry && attempt.may_have_arrived;
+  // The receiver is reachable, and may time out or crash only on this message.
+  if (outcome.is_in_doubt && is_repeatable_webhook && !outcome.retry_after) outcome.scope = FailureScope::kMessage;
   outcome.elapsed = state_->env.executor.now() - began;
   co_return outcome;
 }

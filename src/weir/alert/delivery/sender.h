@@ -7,7 +7,7 @@
 // Invariants:
 // - At most kMailsMax e-mails are in flight, all to one server. Webhooks never wait for them or for each other.
 // - The e-mails of jobs share their connections and their backoff. A test message always opens a connection of its own.
-// - Without an SMTP server nothing is mailed: the message counts as sent and appears only in the inbox.
+// - Without an SMTP server, an e-mail counts as sent only if the operator has chosen the inbox.
 // - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, including after
 //   redirects. With a proxy, the receiver's addresses are checked before each transfer instead.
 // - A failure that the operator can fix, such as a password, a certificate or a rule, is retried and not treated as a rejection.
@@ -19,6 +19,7 @@
 
 #include "weir/alert/delivery/send_outcome.h"
 #include "weir/alert/firing/firing.h"
+#include "weir/auth/token_source.h"
 #include "weir/http/outbound.h"
 #include "weir/http/outbound_proxy.h"
 #include "weir/runtime/environment.h"
@@ -34,7 +35,7 @@ enum class StartTls : uint8_t { kAuto, kRequired, kDisabled };
 enum class SmtpMechanism : uint8_t { kAuto, kPlain, kLogin, kXoauth2 };
 
 struct SenderOptions {
-  std::string smtp_url;                      // weir.smtp.url: smtp://user@host:587, smtps://host; empty for the inbox only
+  std::string smtp_url;                      // weir.smtp.url: smtp://user@host:587, smtps://host; empty without a server
   std::string smtp_from;                     // weir.smtp.from
   std::string smtp_password_file;            // weir.smtp.password.file
   std::string ca_file;                       // weir.alerts.truststore.location: CAs that are trusted besides the system's
@@ -43,9 +44,14 @@ struct SenderOptions {
   Duration timeout = 30s;                    // the timeout of one attempt
   bool calls_webhooks = true;                // if false, a valid request counts as delivered
   StartTls smtp_starttls = StartTls::kAuto;  // weir.smtp.starttls
-  SmtpMechanism smtp_mechanism = SmtpMechanism::kAuto;  // weir.smtp.auth.mechanism
-  std::string console_url = {};                         // for {{alert.url}}, without a final slash; empty if unknown
+  SmtpMechanism smtp_mechanism = SmtpMechanism::kAuto;        // weir.smtp.auth.mechanism
+  std::string console_url = {};                               // for {{alert.url}}, without a final slash; empty if unknown
+  bool delivers_to_inbox = false;                             // weir.smtp.url=inbox: an e-mail counts as delivered
+  std::shared_ptr<const auth::TokenSource> smtp_tokens = {};  // weir.smtp.oauth.*; if set, it replaces the password file
 };
+
+// The outcome of an e-mail that waits until a server is configured.
+SendOutcome no_mail_server_outcome();
 
 // Ties an attempt to the job whose message it sends.
 struct SendGuard {

@@ -319,7 +319,7 @@ void Transfer::State::end(CURLcode code) {
   if (code == CURLE_COULDNT_CONNECT && !denial_reason.empty()) result.failure = denial_reason;
   if (code == CURLE_PEER_FAILED_VERIFICATION) result.failure += "; to trust a private CA, set weir.alerts.truststore.location";
   if (code == CURLE_SSL_CACERT_BADFILE) result.failure += "; set weir.alerts.truststore.location to a PEM file";
-  if (code == CURLE_LOGIN_DENIED) result.failure += "; check weir.smtp.password.file and weir.smtp.auth.mechanism";
+  if (code == CURLE_LOGIN_DENIED) result.failure += "; check the credentials and weir.smtp.auth.mechanism";
   if (code == CURLE_USE_SSL_FAILED && request.user.empty())
     result.failure = "STARTTLS is not supported; for a relay without TLS, set weir.smtp.starttls=disabled";
   long tunnel_status = 0;

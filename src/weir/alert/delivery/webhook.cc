@@ -6,6 +6,7 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/text.h"
+#include "weir/streams/sink/delivery_rule.h"
 
 namespace weir::alert {
 namespace {
@@ -91,10 +92,13 @@ Result<TransferRequest> make_redirect_request(const Message& message, const Tran
 SendOutcome webhook_outcome(const TransferResult& result) {
   const int status = result.status;
   if (status >= 200 && status < 300) return {.reason = result.reply};  // even if the rest of the response was lost
-  if (status == 408 || status == 429 || status >= 500) return retry_later(result, result.reply, FailureScope::kMessage);
   if (result.is_rejected) return {.kind = SendOutcome::Kind::kRejected, .reason = result.failure};
-  if (status >= 400 || result.failure.empty()) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
-  return retry_later(result, result.failure, FailureScope::kServer);
+  if (status < 400 && !result.failure.empty()) return retry_later(result, result.failure, FailureScope::kServer);
+  const streams::Refusal refusal = streams::refusal_of_http_status(status);
+  if (refusal == streams::Refusal::kGone) return {.kind = SendOutcome::Kind::kRejected, .reason = result.reply};
+  SendOutcome outcome = retry_later(result, result.reply, FailureScope::kMessage);
+  outcome.is_suspect = refusal == streams::Refusal::kRowOrReceiver && !outcome.retry_after;
+  return outcome;
 }
 
 }  // namespace weir::alert

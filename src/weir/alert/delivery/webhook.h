@@ -16,7 +16,7 @@ bool is_redirect(const TransferResult& result);
 // and credentials are sent only to the origin of the message's URL; http to https on the same host counts as the same origin.
 // Errors: kInvalidArgument for a redirect from https to http, and for one that would send a custom body to another origin.
 Result<TransferRequest> make_redirect_request(const Message& message, const TransferRequest& sent, const TransferResult& result);
-// 2xx is success. 408, 429, 5xx and failed transfers are retried. Everything else is a permanent rejection.
+// 2xx is success, and 410 is a permanent rejection. Everything else is retried.
 SendOutcome webhook_outcome(const TransferResult& result);
 
 }  // namespace weir::alert

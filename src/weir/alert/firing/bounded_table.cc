@@ -41,4 +41,10 @@ void BoundedTable::put(std::string_view key, std::string_view row) {
   bytes_since_check_ += key.size() + row.size();
 }
 
+void BoundedTable::erase(std::string_view key) {
+  for (Table& table : tables_) {
+    if (table.size() > 0) table.erase(key);
+  }
+}
+
 }  // namespace weir::alert

@@ -25,6 +25,8 @@ class BoundedTable {
 
   std::optional<std::string_view> find(std::string_view key) const;
   void put(std::string_view key, std::string_view row);
+  void erase(std::string_view key);
+  size_t size() const { return tables_[0].size() + tables_[1].size(); }
   // Returns one of the two tables. A key that was written again may be in both.
   streams::Table& table(size_t which) { return tables_[which]; }
   const streams::Table& table(size_t which) const { return tables_[which]; }

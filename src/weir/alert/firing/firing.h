@@ -48,9 +48,9 @@ struct Firing {
     kWaiting,     // the row exists and the delay is running
     kCancelled,   // the row was removed during the delay; nothing is sent
     kPending,     // in the outbox; retried after failures
-    kSent,        // accepted by the server; without a mail server, only in the inbox
+    kSent,        // accepted by the server; with weir.smtp.url=inbox, only in the inbox
     kMissed,      // not sent, because it was due more than an hour earlier
-    kFailed,      // rejected permanently, or undeliverable for its retry time
+    kFailed,      // invalid, rejected, or undeliverable for its retry time
     kSilenced,    // not sent, because a silence matched its row
     kQueued,      // waits for the message of its group
     kGrouped,     // listed in the message of the firing `reported_in`

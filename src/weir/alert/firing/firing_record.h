@@ -22,7 +22,7 @@ struct FiringKey {
 
 struct Delivery {
   bool is_complete = false;  // sent or failed permanently
-  bool has_headers = false;  // the message's headers are stored until its delivery is complete
+  bool has_headers = false;  // the message's headers are stored while it can still be sent
   uint32_t attempts = 0;
   bool has_failed = false;
   bool is_sending = false;  // an attempt may have begun, and its outcome is not recorded
@@ -30,6 +30,9 @@ struct Delivery {
   bool is_unknown = false;       // completed although the receiver may not have the message
   TimestampUs completed_at = 0;  // wall clock; 0 if release 0.4.0 or earlier completed it
   std::string error = {};        // of the last attempt, if that failed
+
+  // Whether it has failed, and RESEND sends it again. That excludes a message that could not be built.
+  bool is_kept() const { return has_failed && has_headers; }
 };
 
 struct FiringRecord {
@@ -45,6 +48,7 @@ struct FiringRecord {
 
   FiringKey key() const { return {firing.appeared, firing.id}; }
   bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_complete); }
+  bool has_kept_message() const { return std::ranges::any_of(deliveries, &Delivery::is_kept); }
 };
 
 struct DeliveryOutcome {

@@ -38,7 +38,8 @@ FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& m
       waiting_("waiting", Table::Order::kSorted),
       pending_("outbox", Table::Order::kSorted),
       history_("history", Table::Order::kSorted, kHistory, metadata),
-      cancelled_("cancelled", Table::Order::kSorted, kCancelled, metadata) {
+      cancelled_("cancelled", Table::Order::kSorted, kCancelled, metadata),
+      failed_("failed", Table::Order::kSorted, kFailed, metadata) {
   for (const size_t column : key) key_columns_.push_back(schema_->fields[column].name);
 }
 
@@ -50,10 +51,13 @@ void FiringStore::put(const FiringRecord& record) {
   const bool is_waiting = record.firing.state == Firing::State::kWaiting || record.is_held;
   if (!is_waiting) waiting_.erase(storage_key);
   if (!record.is_open()) pending_.erase(storage_key);
+  failed_.erase(storage_key);
   if (is_waiting) {
     waiting_.put(storage_key, bytes);
   } else if (record.is_open()) {
     pending_.put(storage_key, bytes);
+  } else if (record.has_kept_message()) {
+    failed_.put(storage_key, bytes);
   } else if (record.firing.state == Firing::State::kCancelled) {
     cancelled_.put(storage_key, bytes);
   } else {
@@ -62,13 +66,18 @@ void FiringStore::put(const FiringRecord& record) {
 }
 
 void FiringStore::replace(const FiringRecord& record) {
-  for (const size_t which : {size_t{0}, size_t{1}}) history_.table(which).erase(storage_key_of(record.key()));
+  history_.erase(storage_key_of(record.key()));
   put(record);
 }
 
 std::optional<FiringRecord> FiringStore::find(const FiringKey& key) const {
   const auto bytes = history_.find(storage_key_of(key));
-  return bytes ? std::optional(parse_record(key, *bytes)) : find_open(key);
+  return bytes ? std::optional(parse_record(key, *bytes)) : find_unsent(key);
+}
+
+std::optional<FiringRecord> FiringStore::find_unsent(const FiringKey& key, bool with_details) const {
+  const auto bytes = failed_.find(storage_key_of(key));
+  return bytes ? std::optional(parse_record(key, *bytes, with_details)) : find_open(key, with_details);
 }
 
 void FiringStore::erase_waiting(const FiringKey& key) {
@@ -94,9 +103,18 @@ std::vector<FiringKey> FiringStore::pending_keys() const {
   return keys;
 }
 
-bool FiringStore::is_empty() const {
-  return waiting_.size() + pending_.size() + history_.table(0).size() + history_.table(1).size() == 0;
+std::vector<FiringKey> FiringStore::failed_keys() const {
+  std::vector<FiringKey> keys;
+  for (const Table* table : {&failed_.table(0), &failed_.table(1)}) {
+    table->scan_all([&](std::string_view storage_key, std::string_view) {
+      keys.push_back(key_at(storage_key));
+      return true;
+    });
+  }
+  return keys;
 }
+
+bool FiringStore::is_empty() const { return waiting_.size() + pending_.size() + history_.size() + failed_.size() == 0; }
 
 size_t FiringStore::visit_waiting(size_t limit, FunctionRef<void(const Firing&)> visit) const {
   const FiringFilter filter{.states = 1U << std::to_underlying(Firing::State::kWaiting)};
@@ -110,7 +128,8 @@ size_t FiringStore::visit_waiting(size_t limit, FunctionRef<void(const Firing&)>
 }
 
 std::vector<const Table*> FiringStore::all_tables() const {
-  return {&waiting_, &pending_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
+  return {&waiting_,         &pending_,        &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1),
+          &failed_.table(0), &failed_.table(1)};
 }
 
 std::vector<Firing> FiringStore::newest(size_t limit, const FiringFilter& filter) const {
@@ -221,7 +240,8 @@ std::string FiringStore::key_text(const Row& row) const {
 }
 
 std::vector<Table*> FiringStore::tables() {
-  return {&waiting_, &pending_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
+  return {&waiting_,         &pending_,        &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1),
+          &failed_.table(0), &failed_.table(1)};
 }
 
 }  // namespace weir::alert

@@ -1,10 +1,11 @@
-// Stores the firings of one alert in tables: waiting firings, firings with pending messages, and the history.
+// Stores the firings of one alert in tables: waiting firings, firings with pending or failed messages, and the history.
 //
 // Owner: AlertDataflow. Performs no I/O.
 //
 // Invariants:
 // - Each firing is in the one table for its state. A firing with a pending message is never evicted.
 // - The history is bounded by kHistory. Canceled firings can be numerous and are bounded separately, by kCancelled.
+// - Firings with a message that RESEND can send are bounded by kFailed, so successful ones never evict them.
 #pragma once
 
 #include <memory>
@@ -21,6 +22,7 @@ namespace weir::alert {
 class FiringStore {
  public:
   static constexpr BoundedTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
+  static constexpr BoundedTable::Bounds kFailed{.rows_max = 400'000, .bytes_max = size_t{256} << 20};
   static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
 
   // `schema` describes the alert's rows, and `key` lists its key columns.
@@ -34,10 +36,14 @@ class FiringStore {
   void erase_waiting(const FiringKey& key);
   // Finds a firing that is waiting, is held or has a pending message.
   std::optional<FiringRecord> find_open(const FiringKey& key, bool with_details = true) const;
-  // Like find_open(), and also searches the history.
+  // Like find_open(), and also finds a firing with a kept message.
+  std::optional<FiringRecord> find_unsent(const FiringKey& key, bool with_details = true) const;
+  // Like find_unsent(), and also searches the history.
   std::optional<FiringRecord> find(const FiringKey& key) const;
   // Returns the firings with a pending message, oldest first.
   std::vector<FiringKey> pending_keys() const;
+  // Returns the firings that have a kept message and no pending one.
+  std::vector<FiringKey> failed_keys() const;
   size_t waiting_count() const { return waiting_.size(); }
   size_t pending_count() const { return pending_.size(); }
   // The size of all records that put() has stored, as a measure of work.
@@ -84,6 +90,7 @@ class FiringStore {
   streams::Table pending_;
   BoundedTable history_;
   BoundedTable cancelled_;
+  BoundedTable failed_;
   uint64_t written_bytes_ = 0;
 };
 

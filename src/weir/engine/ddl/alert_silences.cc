@@ -90,9 +90,9 @@ Result<void> check_withdrawn_firings(const std::vector<sql::Prepared>& prepared,
     const std::optional<alert::Firing> firing = store->find(id);
     if (!firing)
       return fail(SqlState::kUndefinedObject, fmt::format("alert \"{}\" has no firing {}", change->name, change->firing));
-    if (firing->state != kPending && firing->state != kQueued && firing->state != kWithdrawn)
+    if (firing->state != kPending && firing->state != kQueued && firing->state != kFailed && firing->state != kWithdrawn)
       return fail(SqlState::kObjectNotInPrerequisiteState,
-                  fmt::format("cannot withdraw firing {}: its state is {}, not pending or queued", change->firing,
+                  fmt::format("cannot withdraw firing {}: its state is {}, not pending, queued or failed", change->firing,
                               name_of(firing->state)));
   }
   return {};

@@ -106,6 +106,7 @@ class ReportCoder {
     text(status.connector);
     text(status.last_error);
     list(status.warnings);
+    numbers(status.has_stopped_tables, status.failing_since_ms);
   }
   void code(streams::JobStatus& status) {
     ErrorCode failure = status.failure ? status.failure->code() : ErrorCode::kNone;
@@ -134,6 +135,8 @@ class ReportCoder {
     numbers(alert.waiting_rows, alert.waits_until, alert.has_event_time, alert.is_held, alert.is_stopped);
     list(object.status.input_warnings);
     list(object.edit_offsets);
+    numbers(object.status.failing_since_ms, object.failed_notifications.count, object.failed_notifications.last_failure_us);
+    numbers(object.lacks_mail_server);
   }
   void code(JobReport& report) {
     numbers(report.is_running, report.applied_revision, report.standby_lag, report.answered_request, report.is_topic_lost);
@@ -189,7 +192,9 @@ ObjectReport report_of(const RunningJob& job, std::string_view name) {
                       .is_stopped = job.stop_reason(name).has_value(),
                       .failure_mentions_pause = job.reason_mentions_pause(name),
                       .has_caught_up = job.has_caught_up(name),
-                      .connector = job.connector_sink_status(name)};
+                      .lacks_mail_server = job.lacks_mail_server(name),
+                      .connector = job.connector_sink_status(name),
+                      .failed_notifications = job.failed_notifications(name)};
   if (job.is_open()) report.statistics = statistics_with_copies(job, name);
   if (job.is_open()) report.edit_offsets = job.job().dataflow_status(name).edit_offsets;
   if (const streams::View* const view = job.view(name)) {

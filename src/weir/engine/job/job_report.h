@@ -10,6 +10,7 @@
 
 #include "weir/base/bytes.h"
 #include "weir/connect/status.h"
+#include "weir/engine/warning.h"
 #include "weir/streams/job/job_status.h"
 #include "weir/streams/step_statistics.h"
 
@@ -26,6 +27,7 @@ struct ObjectReport {
   bool failure_mentions_pause = false;
   bool has_caught_up = false;
   bool writes_dead_letters = false;
+  bool lacks_mail_server = false;
   uint64_t rows = 0;
   uint64_t unsent = 0;
   // Of a view: the epoch that last changed a row, and the one that had done so when the view caught up.
@@ -35,6 +37,7 @@ struct ObjectReport {
   std::vector<streams::StepStatistics> statistics = {};
   std::vector<std::string> stale_inputs = {};  // see SystemViews::stale_inputs_of(); only the owner samples them
   std::vector<streams::EditOffset> edit_offsets = {};
+  FailedNotifications failed_notifications = {};
 };
 
 struct JobReport {

@@ -128,7 +128,8 @@ void RunningJob::follow_recoveries() {
   const Recoveries& known = context_.connectors.recoveries();
   for (connect::ConnectorSink* const sink : connector_sinks_) {
     const auto resume = spec_.resumes.find(sink->name());
-    sink->set_recoveries(known, spec_.lost_states.contains(sink->name()), resume == spec_.resumes.end() ? 0 : resume->second.id);
+    sink->set_recoveries(known, spec_.lost_states.contains(sink->name()),
+                         resume == spec_.resumes.end() ? streams::ResumeRequest() : resume->second);
   }
   std::vector<streams::TopicSink*> sinks = late_writers_.sinks();
   sinks.insert(sinks.end(), sinks_.begin(), sinks_.end());
@@ -281,6 +282,8 @@ void RunningJob::update_options(const JobSpec& wanted) {
   for (const DataflowDefinition& dataflow : wanted.dataflows) {
     if (alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name))
       alert->set_controls(std::get<alert::Definition>(dataflow.definition));
+    if (connect::ConnectorSinkWriter* const writer = connector_writer(dataflow.name))
+      writer->request_resend(dataflow.connector()->resent_us);
   }
 }
 
@@ -332,6 +335,7 @@ std::optional<connect::Status> RunningJob::connector_sink_status(std::string_vie
     status.lag_records = static_cast<int64_t>(sink->unsent_rows());
   if (const std::optional<Error> reason = stop_reason(name)) {
     status.state = is_paused() ? connect::State::kPaused : connect::State::kFailed;
+    if (is_paused()) status.failing_since_ms = 0;
     if (!reason_mentions_pause(name)) status.last_error = reason->message();
   } else if (const auto waits = status.state == connect::State::kRunning ? job_->status(name).failure : std::nullopt) {
     status.state = connect::State::kRetrying;  // its input is unavailable
@@ -340,9 +344,15 @@ std::optional<connect::Status> RunningJob::connector_sink_status(std::string_vie
   return status;
 }
 
+FailedNotifications RunningJob::failed_notifications(std::string_view name) const {
+  const alert::AlertDataflow* const sender = alert(name);
+  if (sender == nullptr) return {};
+  return failed_notifications_[sender].of(sender->firing_store(), context_.env.executor.now());
+}
+
 bool RunningJob::needs_restart(std::string_view dataflow) const {
   const connect::ConnectorSinkWriter* const writer = connector_writer(dataflow);
-  return has_failed() || (writer != nullptr && writer->transient_error());
+  return has_failed() || (writer != nullptr && (writer->transient_error() || writer->sink().outbox().pending_since()));
 }
 
 streams::JobStatus RunningJob::status() const {
@@ -361,6 +371,11 @@ bool RunningJob::reason_mentions_pause(std::string_view dataflow) const {
   return paused != spec_.paused.end() && paused->second.mentions_pause;
 }
 
+bool RunningJob::lacks_mail_server(std::string_view dataflow) const {
+  const alert::AlertDataflow* const sender = alert(dataflow);
+  return sender != nullptr && dispatcher_.lacks_mail_server(*sender);
+}
+
 streams::JobStatus RunningJob::status(std::string_view dataflow) const {
   streams::JobStatus status = job_->status(dataflow);
   if (std::optional<Error> reason = stop_reason(dataflow)) status.failure = std::move(reason);
@@ -369,7 +384,9 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
     status.failure = writers_[i]->transient_error();
     if (status.failure &&
         (status.failure->code() == ErrorCode::kOffsetOutOfRange || status.failure->code() == ErrorCode::kUnknownTopicOrPartition))
-      status.failed_topic = sinks_[i]->definition().topic;
+      status.failed_topic = sinks_[i]->definition().topic;  // retries are futile until RESUME
+    else
+      status.failing_since_ms = writers_[i]->failing_since_ms();
   }
   if (const streams::TopicSink* const writes = sink(dataflow)) {
     if (streams::RowIssue losses = writes->output_notes().accepted_losses(); losses.count > 0)
@@ -377,9 +394,10 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
   }
   if (const connect::ConnectorSinkWriter* const writer = connector_writer(dataflow); writer != nullptr && !status.failure)
     status.failure = writer->transient_error();
-  if (const alert::AlertDataflow* const sender = alert(dataflow); sender != nullptr && !status.failure)
-    status.failure = dispatcher_.transient_error(*sender);
-  if (const alert::AlertDataflow* const waiting = alert(dataflow)) status.alert = waiting->progress();
+  if (const alert::AlertDataflow* const sender = alert(dataflow)) {
+    status.alert = sender->progress();
+    status.failing_since_ms = dispatcher_.failing_since_ms(*sender);
+  }
   status.alert.is_stopped = stop_reason(dataflow).has_value();
   late_writers_.add_failure(dataflow, status);
   return status;

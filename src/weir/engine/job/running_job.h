@@ -6,6 +6,7 @@
 // Invariants: after a successful open(), the dataflows can be read, even while the job is paused or has failed.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,7 @@
 #include "weir/base/callback.h"
 #include "weir/connect/status.h"
 #include "weir/engine/context.h"
+#include "weir/engine/job/failed_notification_count.h"
 #include "weir/engine/job/job_layout.h"
 #include "weir/engine/job/late_writers.h"
 #include "weir/runtime/task_group.h"
@@ -77,7 +79,7 @@ class RunningJob {
   void set_resume_requests(streams::ResumeRequests requests) { spec_.resumes = std::move(requests); }
   // Instead of open(): the job reports `error`, and has no rows.
   Result<void> fail_to_open(const Error& error) { return fail(failure_.emplace(error)); }
-  // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
+  // Makes e-mails stay pending if this process has no SMTP server, even with weir.smtp.url=inbox. Call it before start().
   void require_mail_relay() { requires_relay_ = true; }
   // Passes JobRecord::forked_by. Call it before start().
   void set_forked_by(uint64_t recovery) { forked_by_ = recovery; }
@@ -105,6 +107,8 @@ class RunningJob {
   std::optional<Error> stop_reason(std::string_view dataflow) const;
   // Returns PauseReason::mentions_pause for a paused dataflow, and false otherwise.
   bool reason_mentions_pause(std::string_view dataflow) const;
+  // Whether the dataflow is an alert whose e-mails wait because this process has no mail server.
+  bool lacks_mail_server(std::string_view dataflow) const;
   // These return null if the job has no such dataflow or is not open.
   streams::View* view(std::string_view name) const;
   const alert::AlertDataflow* alert(std::string_view name) const;
@@ -112,6 +116,7 @@ class RunningJob {
   // Null unless `name` is a connector sink that has been started.
   connect::ConnectorSinkWriter* connector_writer(std::string_view name) const;
   std::optional<connect::Status> connector_sink_status(std::string_view name) const;
+  FailedNotifications failed_notifications(std::string_view name) const;
   streams::JobStatus status() const;
   streams::JobStatus status(std::string_view dataflow) const;
   std::vector<streams::StepStatistics> statistics(std::string_view dataflow) const { return job_->statistics(dataflow); }
@@ -160,6 +165,7 @@ class RunningJob {
   std::vector<std::unique_ptr<connect::ConnectorSinkWriter>> connector_writers_;
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
   LateWriters late_writers_;
+  mutable std::map<const alert::AlertDataflow*, FailedNotificationCount> failed_notifications_;
   std::optional<Error> failure_;  // the error that ended the job
   uint64_t forked_by_ = 0;
   TextMap unstored_effects_;

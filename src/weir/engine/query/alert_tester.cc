@@ -38,7 +38,7 @@ ViewRows record_test_outcomes(std::vector<alert::Draft> drafts, const std::vecto
     message.headers.clear();
     const bool is_sent = !drafts[i].failure && outcomes[i].kind == alert::SendOutcome::Kind::kSent;
     std::string detail = drafts[i].failure.value_or(outcomes[i].reason);
-    if (is_sent && message.is_email && !has_mail_server) detail = "delivered only to the inbox, because weir.smtp.url is not set";
+    if (is_sent && message.is_email && !has_mail_server) detail = "delivered only to the inbox, because weir.smtp.url is inbox";
     if (!is_sent) {
       firing.state = alert::Firing::State::kFailed;
       firing.last_error = detail;

@@ -145,10 +145,33 @@ void add_acknowledgements(const Objects& objects, WarningSubject& subject) {
       if (one.built_us == entry->history.built_us) subject.acknowledgements[view].push_back(one);
     }
   };
-  for (const streams::RowIssue& issue : subject.status.issues) {
-    add("");
-    add(issue.view);
-  }
+  if (!subject.status.issues.empty() || subject.failed_notifications.count > 0) add("");
+  for (const streams::RowIssue& issue : subject.status.issues) add(issue.view);
+}
+
+// Which losses the options of the object and of its inputs accept in advance.
+void add_accepted_losses(const sql::Catalog& catalog, WarningSubject& subject) {
+  if (subject.status.issues.empty()) return;
+  // Only the last skipped record is known, so an earlier one may be of any source that skips by default. Weir itself writes the
+  // records of tables.
+  bool may_hide_losses = false;
+  visit_upstream_objects(catalog, subject.name, [&](const sql::Object& object) {
+    subject.accepts_late_rows = subject.accepts_late_rows || object.state_options.ttl_us ||
+                                object.state_options.requests_closing() || !object.late_topic.empty();
+    const bool is_source = object.kind == sql::ObjectKind::kSource && object.parent.empty();
+    may_hide_losses = may_hide_losses || (is_source && object.skips_by_default) || !object.topics.empty();
+    if ((is_source || object.kind == sql::ObjectKind::kTable) && !object.skips_by_default && !object.topic.empty())
+      subject.topics_with_error_policy.insert(object.topic);
+  });
+  if (may_hide_losses) subject.topics_with_error_policy.clear();
+}
+
+bool is_pause_chosen(const ObjectEntry& entry, SqlHold hold, const WarningSubject& subject) {
+  if (hold == SqlHold::kOption || hold == SqlHold::kStandby) return true;
+  if (entry.pause) return entry.pause->is_chosen();
+  // It is paused with a view that it reads, which has its own warning.
+  const std::optional<Error>& reason = subject.status.failure;
+  return hold == SqlHold::kNone && subject.is_paused && reason && reason->code() == ErrorCode::kUnavailable;
 }
 
 }  // namespace
@@ -171,13 +194,22 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     const sql::ObjectPtr object = store_.objects().catalog.find(issue.view.empty() ? entry->name : issue.view);
     return object != nullptr && object->state_options.ttl_us.has_value();
   });
+  subject.lacks_mail_server = remote != nullptr ? remote->lacks_mail_server : job != nullptr && job->lacks_mail_server(name);
   subject.import_problem = store_.import_problem();
   subject.stale_inputs = remote != nullptr ? remote->stale_inputs : deployment_->jobs().system_views().stale_inputs_of(name);
   const sql::ObjectPtr planned = store_.objects().catalog.find(name);
   if (planned != nullptr && planned->times != nullptr) subject.outdated_plan = planned->times->outdated;
+  if (planned != nullptr && !planned->misread_column.empty())
+    subject.status.input_warnings.push_back(
+        {"may have wrong rows, because an earlier release confused two columns", planned->misread_column});
   subject.connectors = connector_inputs_of(*deployment_, name);
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;
+  subject.now_ms = context_.env.clock.wall_ms();
+  subject.is_pause_chosen = is_pause_chosen(*entry, context_.hold(), subject);
+  if (remote != nullptr || job != nullptr)
+    subject.failed_notifications = remote != nullptr ? remote->failed_notifications : job->failed_notifications(name);
+  add_accepted_losses(store_.objects().catalog, subject);
   add_acknowledgements(store_.objects(), subject);
   add_stopped_inputs(*deployment_, subject);
   add_topic_condition_warnings(store_.objects(), deployment_->jobs().readers(), subject);
@@ -186,7 +218,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   const Duration producer_delay = deployment_->jobs().readers().records_delayed_until() - context_.env.executor.now();
   add_watermark_warnings(store_.objects(), producer_delay, subject);
   if (planned != nullptr) add_expiry_warning(store_.objects(), *planned, subject);
-  add_placement_warnings(*deployment_, context_.env.clock.wall_ms(), *entry, subject);
+  add_placement_warnings(*deployment_, subject.now_ms, *entry, subject);
   std::optional<connect::Status> sink = job == nullptr ? std::nullopt : job->connector_sink_status(name);
   if (remote != nullptr) sink = remote->connector;
   if (std::string loop = sink_loop_warning(store_.objects(), name); sink && !loop.empty())

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/connect/owner_access.h"
+#include "weir/node/sql/smtp_options.h"
+
 namespace weir::node {
 namespace {
 
@@ -9,44 +12,9 @@ std::string absolute_path(std::string path, const ConfigInput& input) {
   return path.starts_with('/') ? path : fmt::format("{}/{}", input.working_dir, path);
 }
 
-void choose_smtp_security(const Settings& settings, alert::SenderOptions& sender, Problems& problems) {
-  const std::string starttls = text_of(settings, "weir.smtp.starttls");
-  if (starttls == "required") sender.smtp_starttls = alert::StartTls::kRequired;
-  if (starttls == "disabled") sender.smtp_starttls = alert::StartTls::kDisabled;
-  const std::string mechanism = text_of(settings, "weir.smtp.auth.mechanism");
-  if (mechanism == "plain") sender.smtp_mechanism = alert::SmtpMechanism::kPlain;
-  if (mechanism == "login") sender.smtp_mechanism = alert::SmtpMechanism::kLogin;
-  if (mechanism == "xoauth2") sender.smtp_mechanism = alert::SmtpMechanism::kXoauth2;
-  const bool has_user = sender.smtp_url.contains('@');
-  if (sender.smtp_starttls == alert::StartTls::kDisabled && has_user && sender.smtp_url.starts_with("smtp://")) {
-    problems.push_back(
-        problem_at(where_set(settings, "weir.smtp.starttls"),
-                   "weir.smtp.starttls=disabled would send the password unencrypted; remove the user from weir.smtp.url"));
-  }
-  if (sender.smtp_mechanism != alert::SmtpMechanism::kAuto && (!has_user || sender.smtp_password_file.empty())) {
-    problems.push_back(problem_at(where_set(settings, "weir.smtp.auth.mechanism"),
-                                  "weir.smtp.auth.mechanism requires a user in weir.smtp.url, and weir.smtp.password.file"));
-  }
-}
-
 alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& input, bool is_loopback_only,
                                    Problems& problems) {
   alert::SenderOptions sender;
-  sender.smtp_url = text_of(settings, "weir.smtp.url");
-  sender.smtp_from = text_of(settings, "weir.smtp.from");
-  sender.smtp_password_file = text_of(settings, "weir.smtp.password.file");
-  if (!sender.smtp_password_file.empty()) sender.smtp_password_file = absolute_path(sender.smtp_password_file, input);
-  if (!sender.smtp_url.empty() && !sender.smtp_url.starts_with("smtp://") && !sender.smtp_url.starts_with("smtps://")) {
-    problems.push_back(
-        problem_at(where_set(settings, "weir.smtp.url"),
-                   fmt::format("invalid value \"{}\" for weir.smtp.url: expected smtp://user@host:587 or smtps://user@host",
-                               sender.smtp_url)));
-  }
-  if (!sender.smtp_url.empty() && sender.smtp_from.empty()) {
-    problems.push_back(
-        problem_at(where_set(settings, "weir.smtp.url"), "weir.smtp.url requires weir.smtp.from, the sender address"));
-  }
-  choose_smtp_security(settings, sender, problems);
   sender.ca_file = text_of(settings, "weir.alerts.truststore.location");
   if (!sender.ca_file.empty()) sender.ca_file = absolute_path(sender.ca_file, input);
   std::string allowed = text_of(settings, "weir.outbound.allow");
@@ -66,10 +34,12 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
         http::OutboundProxy::parse("", exclusions) ? http::kProxyUrlOption : http::kProxyExcludeOption;
     problems.push_back(problem_at(where_set(settings, option), proxy.error().message()));
   }
+  read_smtp_options(settings, sender, problems);
+  if (!sender.smtp_password_file.empty()) sender.smtp_password_file = absolute_path(sender.smtp_password_file, input);
   return sender;
 }
 
-// An empty list allows anything while other machines cannot reach this node, and otherwise nothing.
+// An empty list allows what the node's owner names while other machines cannot reach this node, and otherwise nothing.
 connect::AccessOptions choose_connector_access(const Settings& settings, const ConfigInput& input, bool is_loopback_only) {
   connect::AccessOptions access{.data_paths = list_of(settings, "weir.connectors.paths"),
                                 .secret_paths = list_of(settings, "weir.connectors.secret.paths"),
@@ -77,9 +47,9 @@ connect::AccessOptions choose_connector_access(const Settings& settings, const C
                                 .credential_providers = list_of(settings, "weir.connectors.credentials")};
   for (std::vector<std::string>* const paths : {&access.data_paths, &access.secret_paths}) {
     for (std::string& path : *paths) path = absolute_path(path, input);
-    if (paths->empty() && is_loopback_only) paths->emplace_back("/");
+    if (paths->empty() && is_loopback_only) paths->emplace_back(connect::kOwnersChoice);
   }
-  if (access.secret_variables.empty() && is_loopback_only) access.secret_variables.emplace_back("*");
+  if (access.secret_variables.empty() && is_loopback_only) access.secret_variables.emplace_back(connect::kOwnersChoice);
   return access;
 }
 

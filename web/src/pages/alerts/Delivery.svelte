@@ -52,7 +52,7 @@
             : 'sending.'}
         {:else if firing.state === 'unknown'}delivery unknown; ask the receiver.
         {:else if firing.state === 'missed'}not sent, because it was overdue or older than the alert.
-        {:else}permanently rejected.{/if}
+        {:else}failed; ALTER ALERT with RESEND tries again.{/if}
         {#if firing.messages.length}<a class="nb" href="{base_path}/inbox/{encodeURIComponent(firing.id)}">{link}</a>{/if}
       </span>
     </li>
