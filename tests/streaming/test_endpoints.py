@@ -1,5 +1,7 @@
 """CREATE ENDPOINT, and the calls of endpoints."""
 
+import base64
+import copy
 import json
 import re
 import ssl
@@ -8,9 +10,9 @@ import urllib.parse
 import urllib.request
 
 from support.endpoints import ORIGIN, Issuer, Listener
-from support.node import NodeTest, SqlRunner
+from support.node import Node, NodeTest, SqlRunner
 from support.pins import require_pinned
-from support.secure_node import AuthenticatingNode
+from support.secure_node import AuthenticatingNode, OwnedNode
 from support.server import PSQL, ROOT
 from support.waiting import WAIT_SECONDS, Failure
 
@@ -21,6 +23,45 @@ import openapi_spec_validator  # noqa: E402
 # The tables, views and endpoints of the manual's first example.
 SHOP, WEBHOOK_EXAMPLE = re.findall(r"^```sql\n(.*?)^```$", (ROOT / "docs/endpoints.md").read_text(), re.MULTILINE | re.DOTALL)
 UNAVAILABLE = (503, {"error": "the endpoint is unavailable"})
+HOOK = """CREATE ENDPOINT hook (event text FROM BODY) WITH (signature = 'github', secret = '${env:HOOK_SECRET}') AS
+  INSERT INTO clicks VALUES (2, :event)"""
+NOT_FOUND = (404, {"error": "no such endpoint"})
+
+TEAMS = """
+CREATE TABLE members (login text PRIMARY KEY, team int);
+CREATE TABLE invoices (id int PRIMARY KEY, team int, who text, total int);
+CREATE TABLE tiers (total int PRIMARY KEY, name text);
+CREATE VIEW scaled AS SELECT id, team, total * 1000000 AS total FROM invoices;
+CREATE FUNCTION shown(who text, me text, total int) RETURNS boolean RETURN total > 0 AND who = me"""
+MINE = "JOIN members USING (team) WHERE login = :me"
+PRICED = "WITH priced AS (SELECT id, team, total * :rate AS total FROM invoices)"
+# With the rate 1000000, each fails for the invoices of Bob, but not for those of Ann.
+TEAM_QUERIES = [
+    f"{PRICED} SELECT id, total FROM priced {MINE}",
+    f"{PRICED} SELECT id FROM priced {MINE} AND total > 150",
+    f"{PRICED} SELECT count(*) AS n FROM (SELECT * FROM priced WHERE total > 150) p {MINE}",
+    f"{PRICED} SELECT id, total FROM priced WHERE team IN (SELECT team FROM members WHERE login = :me)",
+    f"{PRICED} SELECT id, total FROM priced p WHERE EXISTS (SELECT FROM members WHERE team = p.team AND login = :me)",
+    f"{PRICED} SELECT total FROM (SELECT team, total FROM priced UNION SELECT team, 1 FROM members) u {MINE}",
+    f"{PRICED} SELECT total FROM (SELECT team, sum(total) AS total FROM priced GROUP BY team HAVING max(total) > 0) g {MINE}",
+    f"{PRICED} SELECT ids FROM (SELECT team, array_agg(id ORDER BY total DESC) AS ids FROM priced GROUP BY team) g {MINE}",
+    f"{PRICED} SELECT id FROM (SELECT DISTINCT ON (team) team, id FROM priced ORDER BY team, total) d {MINE}",
+    f"{PRICED} SELECT id, r FROM (SELECT *, rank() OVER (PARTITION BY team ORDER BY total) AS r FROM priced) w {MINE}",
+    f"{PRICED} SELECT id, name FROM priced LEFT JOIN tiers USING (total) {MINE}",
+    f"{PRICED} SELECT id FROM (SELECT *, (SELECT count(*) FROM tiers WHERE total < p.total) n FROM priced p) s {MINE} AND n > 0",
+    f"{PRICED} SELECT id FROM (SELECT * FROM priced p WHERE NOT EXISTS (SELECT FROM tiers WHERE total = p.total)) s {MINE}",
+    f"{PRICED} SELECT 1 FROM members m WHERE login = :me AND NOT EXISTS (SELECT FROM priced WHERE team = m.team AND total < 0)",
+    f"{PRICED} SELECT id FROM members m JOIN priced p ON p.team = m.team AND p.total = m.team * 100 * :rate WHERE login = :me",
+    f"SELECT id FROM (SELECT id, team FROM invoices i JOIN tiers t ON t.total * :rate = i.total * :rate) j {MINE}",
+    f"SELECT id, name FROM invoices i LEFT JOIN tiers t ON i.total * :rate > t.total + i.id {MINE}",
+    f"SELECT id, n FROM (SELECT id, team, unnest(ARRAY[total * :rate, 1]) AS n FROM invoices) u {MINE}",
+    f"SELECT s > 0 AS b FROM (SELECT team, sum(total * 1e28 * :rate) AS s FROM invoices GROUP BY team) g {MINE}",
+    f"SELECT s > 0 AS b FROM (SELECT team, sum(total * 1e28 * :rate) OVER (PARTITION BY team) AS s FROM invoices) w {MINE}",
+    "SELECT sum(total * :rate) FILTER (WHERE who = :me) AS s FROM invoices WHERE total * :rate > 0",
+    "SELECT count(CASE WHEN total * :rate > 0 AND who = :me THEN 1 END) AS n FROM invoices",
+    "SELECT id FROM invoices WHERE shown(who, :me, total * :rate)",
+    "SELECT id FROM invoices WHERE NOT (total * :rate < 0 OR who <> :me)",
+]
 
 
 class EndpointTest(NodeTest):
@@ -108,7 +149,7 @@ class CallTest(EndpointTest):
             "COMMENT ON ENDPOINT best_sellers IS 'The top ten'"
         )
         for path in ("/", "/sql", "/metrics", "/views", "/clicks", "/interests", "/%zz"):
-            self.assertEqual(self.call(path), (404, {"error": "no such endpoint"}))
+            self.assertEqual(self.call(path), NOT_FOUND)
         self.assertEqual([self.call("/viewed")[0], self.call("/best_sellers", {})[0]], [405, 405])
         response, _ = self.listener.exchange("/recommended", user=1, headers={"Origin": ORIGIN})
         self.assertEqual(response.headers["Access-Control-Allow-Origin"], ORIGIN)
@@ -202,6 +243,10 @@ class CallTest(EndpointTest):
         self.assertEqual(self.call("/raw", {"access_token": self.listener.issuer.token("bob")})[0], 401)
         self.rows("/add", {"id": 1}, "bob")
         self.assertEqual([self.call("/decimal", user=user)[0] for user in ("7", "7.5", "7.0", "70")], [200, 200, 403, 200])
+        self.node.query("CREATE ENDPOINT id (me uuid FROM CLAIM 'sub') AS SELECT :me AS me")
+        uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
+        spellings = (uuid, uuid.upper(), uuid.replace("-", ""), f"{{{uuid}}}")
+        self.assertEqual([self.call("/id", user=user)[0] for user in spellings], [200, 403, 403, 403])
         self.assertEqual([self.call("/number", user=user)[0] for user in ("7", "007", "7.4")], [200, 403, 403])
         with self.assertRaisesRegex(Failure, 'would insert into column "other" instead of "who"'):
             self.node.query("CREATE OR REPLACE TABLE notes (id int PRIMARY KEY, other text, n int, who text)")
@@ -243,6 +288,47 @@ class CallTest(EndpointTest):
             with self.subTest(statement):
                 self.assertEqual([self.call("/probe?id=1", body, user)[0] for user in ("ann", "bob") * 2], [200, 400] * 2)
 
+    def test_errors_belong_to_the_caller(self):
+        """Fails if a response differs from the query's result without the rows of others, or hides an error in an own row."""
+        self.start(TEAMS)
+        self.node.query(
+            "INSERT INTO members VALUES ('ann', 1), ('bob', 2)",
+            "INSERT INTO tiers VALUES (100, 'low'), (200, 'high')",
+            "INSERT INTO invoices VALUES (1, 1, 'ann', 100), (2, 1, 'ann', 200)",
+        )
+
+        def result_of(query, user, rate):
+            text = query.replace(":me", f"'{user}'").replace(":rate", str(rate))
+            return sorted(self.node.query(f"SELECT to_jsonb(q) FROM ({text}) q"))
+
+        def response_of(i, user, rate):
+            return sorted(json.dumps(row, sort_keys=True) for row in self.rows(f"/q{i}?rate={rate}", user=user))
+
+        def normalized(lines):
+            return sorted(json.dumps(json.loads(line), sort_keys=True) for line in lines)
+
+        parameters = "(me text FROM CLAIM 'sub', rate int)"
+        self.node.query(";".join(f"CREATE ENDPOINT q{i} {parameters} AS {query}" for i, query in enumerate(TEAM_QUERIES)))
+        self.node.query(f"CREATE ENDPOINT of_view (me text FROM CLAIM 'sub') AS SELECT total FROM scaled {MINE} AND id <> 2")
+        alone = [normalized(result_of(query, "ann", 1000000)) for query in TEAM_QUERIES]
+        with self.listener.stream("/q0?rate=1000000", "ann") as stream:
+            self.node.query("INSERT INTO invoices VALUES (3, 2, 'bob', 7300), (4, 2, 'bob', 7400), (5, NULL, NULL, 7500)")
+            for i, query in enumerate(TEAM_QUERIES):
+                with self.subTest(query):
+                    self.assertEqual(response_of(i, "ann", 1000000), alone[i])
+                    self.assertEqual(response_of(i, "bob", 1), normalized(result_of(query, "bob", 1)))
+                    self.assertEqual(self.call(f"/q{i}?rate=1000000", user="bob")[0], 400)
+            self.assertEqual(self.rows("/of_view", user="ann"), [{"total": 100000000}])
+            self.assertEqual(self.call("/of_view", user="bob")[0], 400)
+            self.node.query("DELETE FROM invoices WHERE id = 2")
+            stream.wait_for({"rows": [{"id": 1, "total": 100000000}]})
+        self.assertRegex(self.node.log, 'endpoint "q0": .*integer out of range')
+        with self.assertRaisesRegex(Failure, "(?s)ASOF JOIN could fail for a row.*materialized view"):
+            self.node.query(
+                f"CREATE ENDPOINT nearest {parameters} AS {PRICED}"
+                f" SELECT name FROM priced p ASOF JOIN tiers t ON p.total >= t.total {MINE}"
+            )
+
     def test_no_insert_on_hold(self):
         """Fails if a cluster that is handing over to its standby acknowledges a row."""
         self.start()
@@ -251,17 +337,64 @@ class CallTest(EndpointTest):
         self.node.command("config", "set", "broker", "", "weir.sql.hold=false")
         self.eventually(lambda: self.call("/viewed", {"product": "hat"}, 1)[0], 200)
 
-    def test_copy_in_a_schema(self):
-        """Fails if the endpoints of a developer's copy write to the real table, or replace the real endpoints."""
-        self.start("SELECT 1")
+    def load_copy(self, command):
+        """Returns a client for the HTTP listener."""
         file = self.node.work / "shop.sql"
-        file.write_text(SHOP)
-        self.node.command("sql", "load", file)
-        self.node.command("sql", "load", file, "--schema", "dev")
-        self.rows("/dev/viewed", {"product": "test"}, 1)
+        file.write_text(SHOP + HOOK)
+        for options in ((), ("--schema", "dev"), ("--schema", "team", "--live")):
+            command(self.node, "sql", "load", file, *options)
+        developer = copy.copy(self.listener)
+        developer.port = self.node.port + 2
+        return developer
+
+    def test_copy_in_a_schema(self):
+        """Fails if the endpoints of a developer's copy write to the real table, or are served to the callers of production."""
+        self.start("SELECT 1")
+        developer = self.load_copy(Node.command)
+        as_shopper = {"Weir-Claims": '{"sub": "1"}', "Content-Type": "application/json"}
+        self.assertEqual(developer.call("/endpoints/dev.viewed", {"product": "test"}, headers=as_shopper), (200, {"rows": []}))
         self.rows("/viewed", {"product": "real"}, 1)
-        self.eventually(lambda: self.rows("/dev/best_sellers"), [{"product": "test", "clicks": 1}])
+        with developer.stream("/endpoints/dev.recommended", headers=as_shopper | {"Host": "localhost"}) as stream:
+            stream.wait_for({"rows": [{"product": "test", "score": 1}]})
         self.eventually(lambda: self.rows("/best_sellers"), [{"product": "real", "clicks": 1}])
+        self.assertRegex(developer.call("/endpoints/dev.recommended")[1]["error"], "needs claims.*Weir-Claims")
+        self.assertEqual(developer.call("/endpoints/dev.hook", {"a": 1}, headers=as_shopper)[0], 200)
+        self.assertEqual([developer.call(f"/endpoints/{name}")[0] for name in ("best_sellers", "team.best_sellers")], [404, 404])
+        self.node.query("CREATE OR REPLACE ENDPOINT dev.best_sellers WITH (access = 'public') AS SELECT * FROM top_products")
+        self.node.restart()
+        self.listener.wait_until_ready()
+        self.eventually(lambda: developer.call("/endpoints/dev.best_sellers")[1].get("rows"), [{"product": "real", "clicks": 1}])
+        for path, body in (
+            ("dev/best_sellers", None),
+            ("dev.recommended", None),
+            ("dev/viewed", {"product": "x"}),
+            ("dev/hook", {}),
+        ):
+            for user in (None, 1):
+                self.assertEqual(self.call(f"/{path}", body, user, {"Accept": "text/event-stream"}), NOT_FOUND)
+        self.assertEqual(self.rows("/team/best_sellers"), [])
+        self.assertNotIn("dev", json.dumps(self.call("/openapi.json", user=1)[1]))
+
+    def test_copy_needs_a_login(self):
+        """Fails if a shopper's token, or a user without the privilege, can call a copy or keep its stream."""
+        self.start("SELECT 1", node_class=AuthenticatingNode)
+        (self.node.work / "password").write_text("secret")
+        self.node.command("user", "add", "ann", "--password-file", self.node.work / "password")
+        developer = self.load_copy(OwnedNode.command)
+        login = {"Authorization": "Basic " + base64.b64encode(b"ann:secret").decode(), "Host": "localhost"}
+        path, insert = "/endpoints/dev.best_sellers", login | {"Weir-Claims": '{"sub": "1"}'}
+        self.assertEqual([developer.call(path, user=user)[0] for user in (None, 1)], [401, 401])
+        self.eventually(lambda: developer.call(path, headers=login)[0], 403)
+        self.node.query("GRANT SELECT ON ALL TABLES IN SCHEMA dev TO ann")
+        self.eventually(lambda: developer.call(path, headers=login), (200, {"rows": []}))
+        self.assertEqual(developer.call("/endpoints/dev.viewed", {"product": "hat"}, headers=insert)[0], 403)
+        self.node.query("GRANT INSERT ON dev.viewed TO ann")
+        with developer.stream(path, headers=login) as stream:
+            stream.wait_for({"rows": []})
+            self.node.query("REVOKE SELECT ON ALL TABLES IN SCHEMA dev FROM ann")
+            self.assertEqual(developer.call("/endpoints/dev.viewed", {"product": "hat"}, headers=insert)[0], 200)
+            self.assertIn("permission denied", stream.wait_for_end())
+            self.assertEqual(stream.results, [{"rows": []}])
 
     def test_owner(self):
         """Fails if an endpoint does more than its owner may, also in an open stream, or if any user can publish rows."""

@@ -76,13 +76,13 @@ const JsonValue* find_claim(const JsonValue* claims, std::string_view name) {
   return claims == nullptr ? nullptr : claims->field(name);
 }
 
-// The subjects "7" and "007" are different users, so they must not become the same number.
-bool has_canonical_numbers(const JsonValue& claim, const columnar::Type& type) {
+// The subjects "7" and "007" are different users, so they must not become the same number. A UUID also has many spellings.
+bool has_canonical_text(const JsonValue& claim, const columnar::Type& type) {
   const columnar::Type scalar = type.kind == TypeKind::kArray ? columnar::element_of(type) : type;
-  if (!columnar::is_number(scalar.kind)) return true;
+  if (!columnar::is_number(scalar.kind) && scalar.kind != TypeKind::kUuid) return true;
   if (claim.kind == JsonValue::Kind::kArray)
-    return std::ranges::all_of(claim.items, [&](const JsonValue& item) { return has_canonical_numbers(item, scalar); });
-  if (claim.kind == JsonValue::Kind::kNumber && !columnar::is_integer(scalar.kind)) return true;
+    return std::ranges::all_of(claim.items, [&](const JsonValue& item) { return has_canonical_text(item, scalar); });
+  if (claim.kind == JsonValue::Kind::kNumber && !columnar::is_integer(scalar.kind) && scalar.kind != TypeKind::kUuid) return true;
   const std::optional<columnar::Value> value = value_of_text(claim.text, scalar);
   const bool keeps_zeros = scalar.kind == TypeKind::kNumeric && claim.text.contains('.') && claim.text.ends_with('0');
   return value && !keeps_zeros && columnar::text_of(*value) == claim.text;
@@ -93,7 +93,7 @@ Result<columnar::Value> claim_argument(const Parameter& parameter, const JsonVal
   if (claim == nullptr || claim->is_null())
     return fail(ErrorCode::kPermissionDenied, fmt::format("the token has no claim \"{}\"", parameter.source_name));
   std::optional<columnar::Value> value = value_of_fields({claim}, true, parameter.type);
-  if (value && has_canonical_numbers(*claim, parameter.type)) return std::move(*value);
+  if (value && has_canonical_text(*claim, parameter.type)) return std::move(*value);
   return fail(ErrorCode::kPermissionDenied,
               fmt::format("the claim \"{}\" is not of type {}", parameter.source_name, name_of(parameter.type)));
 }

@@ -66,8 +66,10 @@ class Feeds::Stream final : public http::EventFeed {
  public:
   Stream(Feeds& owner, FeedPtr feed, const Subscriber& subscriber)
       : environment_(owner.environment_),
+        runner_(owner.runner_),
         feed_(std::move(feed)),
         expires_at_(subscriber.expires_at),
+        user_(subscriber.user),
         memory_(&owner.memory_, subscriber.caller) {
     ++feed_->streams;
   }
@@ -90,6 +92,10 @@ class Feeds::Stream final : public http::EventFeed {
       (void)co_await feed_->changed.wait(executor, Deadline::at(std::min(expiry, deadline.when)), disconnected);
       if (disconnected.stop_requested()) co_return fail(ErrorCode::kCancelled);
     }
+    if (user_) {
+      const Result<void> allowed = co_await runner_.authorize(*user_, feed_->endpoint->name, false);
+      if (!allowed) co_return last_event(allowed.error().message());
+    }
     if (const Result<void> reserved = reserve_result(memory_, feed_->rows.json.size()); !reserved)
       co_return last_event(reserved.error().message());
     sent_version_ = feed_->version;
@@ -103,8 +109,10 @@ class Feeds::Stream final : public http::EventFeed {
   }
 
   runtime::Environment& environment_;
+  Runner& runner_;
   const FeedPtr feed_;
   const std::optional<TimestampMs> expires_at_;
+  const std::optional<auth::Caller> user_;
   FairMemory::Reservation memory_;  // for the event that is being written
   uint64_t sent_version_ = 0;
   bool has_ended_ = false;
@@ -148,7 +156,7 @@ Task<Result<bool>> Feeds::refresh(Feed* feed) {
   runtime::FairSemaphore::Permit permit;
   for (;;) {
     if (feed->end_reason) co_return true;
-    WEIR_CO_TRY(const ServedEndpointPtr endpoint, co_await runner_.find(feed->endpoint->name));
+    WEIR_CO_TRY(const ServedEndpointPtr endpoint, co_await runner_.find(feed->endpoint->name, feed->endpoint->is_copy));
     if (endpoint->definition != feed->endpoint->definition) co_return fail(ErrorCode::kUnavailable, "the endpoint was replaced");
     feed->outdated.reset();
     std::optional<ResultRows> rows = runner_.try_run(*endpoint, feed->values);
@@ -196,12 +204,12 @@ Task<void> Feeds::maintain(Feeds* self, FeedPtr feed) {
 
 // Has the feeds of an endpoint refresh themselves if it has changed, or has become stale or current.
 Task<void> Feeds::check_endpoints() {
-  std::vector<std::string> names;
-  names.reserve(groups_.size());
-  for (const auto& [name, group] : groups_) names.push_back(name);
-  for (const std::string& name : names) {
-    const Result<ServedEndpointPtr> found = co_await runner_.find(name);
-    const auto group = groups_.find(name);
+  std::vector<ServedEndpointPtr> endpoints;
+  endpoints.reserve(groups_.size());
+  for (const auto& [name, group] : groups_) endpoints.push_back(group.feeds.begin()->second->endpoint);
+  for (const ServedEndpointPtr& endpoint : endpoints) {
+    const Result<ServedEndpointPtr> found = co_await runner_.find(endpoint->name, endpoint->is_copy);
+    const auto group = groups_.find(endpoint->name);
     if (group == groups_.end()) continue;
     const ServedEndpointPtr before = std::exchange(group->second.endpoint, found.value_or(nullptr));
     if (found && before != nullptr && before->definition == (*found)->definition && before->is_stale == (*found)->is_stale)

@@ -33,6 +33,7 @@ class Feeds {
   struct Subscriber {
     std::string caller;
     std::optional<TimestampMs> expires_at;
+    std::optional<auth::Caller> user = {};  // of a copy; their permission is checked before each event
   };
 
   // The arguments outlive this object.

@@ -23,6 +23,7 @@ namespace {
 using Access = sql::Endpoint::Access;
 
 constexpr std::string_view kDescriptionPath = "/openapi.json";
+constexpr std::string_view kClaimsField = "Weir-Claims";
 constexpr size_t kIpv6NetworkBytes = 8;  // one subscriber has a whole /64
 
 // Empty if the request has none.
@@ -68,6 +69,17 @@ http::Response wrong_method(std::string_view allowed) {
   return response;
 }
 
+// The caller of a copy has no token, and states its claims.
+Result<codec::JsonValue> stated_claims_of(const http::Request& request, const sql::Endpoint& endpoint) {
+  if (!std::ranges::contains(endpoint.parameters, sql::ParameterSource::kClaim, &sql::Endpoint::Parameter::source))
+    return codec::JsonValue();
+  const std::string* const field = request.field(kClaimsField);
+  Result<codec::JsonValue> claims = codec::parse_json(field == nullptr ? std::string_view() : *field);
+  if (claims && claims->kind == codec::JsonValue::Kind::kObject) return claims;
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format(R"(the endpoint needs claims; send them as a JSON object: {}: {{"sub": "ann"}})", kClaimsField));
+}
+
 http::Response error_response(const Error& error, Duration retry_after) {
   const int status = error.code() == ErrorCode::kDeadlineExceeded ? 504 : http::status_of(error.code());
   http::Response response = http::json_error(status, error.message().empty() ? "the endpoint is unavailable" : error.message());
@@ -80,6 +92,7 @@ http::Response error_response(const Error& error, Duration retry_after) {
 }  // namespace
 
 std::string Handler::Call::caller() const {
+  if (user) return "user " + user->principal.text();
   if (token != nullptr) return "subject " + token->subject;
   const std::optional<IpAddress> address = IpAddress::parse(request.peer.host);
   return fmt::format("address {}", address ? address->bytes().substr(0, kIpv6NetworkBytes) : request.peer.host);
@@ -107,20 +120,47 @@ Task<http::Response> Handler::handle(http::Request request) {
   const bool is_allowed = origin == nullptr || allows_origin(call.request, *origin);
   Result<http::Response> result = fail(ErrorCode::kPermissionDenied, "this origin is not in weir.endpoints.allowed.origins");
   if (is_allowed) result = co_await route(&call);
-  http::Response response = result ? std::move(*result) : error_response(result.error(), call.retry_after);
-  if (call.endpoint != nullptr) ++responses_[call.endpoint->name][response.status];
-  response.permits = std::move(call.permits);
+  const bool has_failed = !result;
+  http::Response response = finish(call, std::move(result));
   response.is_for_anybody = response.permits == nullptr;
-  const bool is_public = result && call.endpoint != nullptr && call.endpoint->definition->access == Access::kPublic;
-  std::erase_if(response.fields, [](const http::Field& field) { return field.name == "Cache-Control"; });
-  response.fields.push_back({"Cache-Control", is_public && response.source == nullptr ? "no-cache" : "private, no-store"});
-  response.fields.push_back({"Vary", "Origin, Accept"});
   if (origin == nullptr || !is_allowed) co_return response;
   response.fields.push_back({"Access-Control-Allow-Origin", *origin});
   // navigator.sendBeacon needs this. Cookies authenticate nobody here.
   response.fields.push_back({"Access-Control-Allow-Credentials", "true"});
-  if (!result) response.fields.push_back({"Access-Control-Expose-Headers", "Retry-After"});
+  if (has_failed) response.fields.push_back({"Access-Control-Expose-Headers", "Retry-After"});
   co_return response;
+}
+
+Task<http::Response> Handler::handle_copy(auth::Caller user, std::string name, http::Request request) {
+  Call call{.request = std::move(request), .user = std::move(user)};
+  Result<http::Response> result = co_await route_copy(&call, std::move(name));
+  co_return finish(call, std::move(result));
+}
+
+http::Response Handler::finish(Call& call, Result<http::Response> result) {
+  const bool is_public = result && !call.user && call.endpoint != nullptr && call.endpoint->definition->access == Access::kPublic;
+  http::Response response = result ? std::move(*result) : error_response(result.error(), call.retry_after);
+  if (call.endpoint != nullptr) ++responses_[call.endpoint->name][response.status];
+  response.permits = std::move(call.permits);
+  std::erase_if(response.fields, [](const http::Field& field) { return field.name == "Cache-Control"; });
+  response.fields.push_back({"Cache-Control", is_public && response.source == nullptr ? "no-cache" : "private, no-store"});
+  response.fields.push_back({"Vary", "Origin, Accept"});
+  return response;
+}
+
+// The login takes the place of the token or the signature.
+Task<Result<http::Response>> Handler::route_copy(Call* call, std::string name) {
+  const bool is_post = call->request.method == "POST";
+  WEIR_CO_CHECK(co_await runner_.authorize(call->user.value_or(auth::Caller()), name, is_post));
+  const Result<ServedEndpointPtr> found = co_await runner_.find(std::move(name), true);
+  if (!found && found.error().code() == ErrorCode::kNotFound)
+    co_return fail(ErrorCode::kNotFound, "no copy has such an endpoint; call other endpoints at weir.endpoints.listener");
+  WEIR_CO_TRY(call->endpoint, found);
+  const sql::Endpoint& endpoint = *call->endpoint->definition;
+  if (endpoint.is_insert != is_post) co_return wrong_method(endpoint.is_insert ? "POST" : "GET");
+  WEIR_CO_TRY(const codec::JsonValue claims, stated_claims_of(call->request, endpoint));
+  WEIR_CO_CHECK(limit_rate(*call));
+  co_return co_await execute(call, &claims);
 }
 
 Task<Result<http::Response>> Handler::route(Call* call) {
@@ -131,14 +171,14 @@ Task<Result<http::Response>> Handler::route(Call* call) {
     if (!is_read) co_return wrong_method("GET");
     co_return co_await describe(call);
   }
-  WEIR_CO_TRY(call->endpoint, co_await runner_.find(endpoint_name_of(request.path())));
+  WEIR_CO_TRY(call->endpoint, co_await runner_.find(endpoint_name_of(request.path()), false));
   const sql::Endpoint& endpoint = *call->endpoint->definition;
   if (endpoint.is_insert ? request.method != "POST" : !is_read) co_return wrong_method(endpoint.is_insert ? "POST" : "GET");
   if (endpoint.access == Access::kToken && (!endpoint.is_insert || request.field("Authorization") != nullptr))
     WEIR_CO_CHECK(co_await authenticate(call, bearer_token_of(request)));
   if (endpoint.is_insert) WEIR_CO_CHECK(co_await receive(call));
   WEIR_CO_CHECK(limit_rate(*call));
-  co_return co_await execute(call);
+  co_return co_await execute(call, call->token == nullptr ? nullptr : &call->token->claims);
 }
 
 Task<Result<http::Response>> Handler::describe(Call* call) {
@@ -166,7 +206,7 @@ Task<Result<void>> Handler::authenticate(Call* call, std::string token) {
 }
 
 Task<Result<void>> Handler::admit(Call* call, http::RequestKind kind) {
-  if (call->permits != nullptr) co_return Result<void>();
+  if (call->permits != nullptr || call->user) co_return Result<void>();
   WEIR_CO_TRY(call->permits, co_await admission_.admit(&call->request, kind, call->caller()));
   co_return Result<void>();
 }
@@ -194,7 +234,7 @@ Task<Result<void>> Handler::receive(Call* call) {
   }
   request.body = std::move(body);
   // The endpoint may have changed while a slow sender had its request open.
-  WEIR_CO_TRY(call->endpoint, co_await runner_.find(call->endpoint->name));
+  WEIR_CO_TRY(call->endpoint, co_await runner_.find(call->endpoint->name, false));
   const sql::Endpoint& endpoint = *call->endpoint->definition;
   if (!endpoint.is_insert) co_return fail(ErrorCode::kUnavailable, "the endpoint was replaced");
   const TimestampMs now = environment_.clock.wall_ms();
@@ -211,13 +251,12 @@ Task<Result<void>> Handler::receive(Call* call) {
   co_return fail(runner_.report(call->endpoint->name, Error(ErrorCode::kUnavailable, verified.error().message())));
 }
 
-Task<Result<http::Response>> Handler::execute(Call* call) {
+Task<Result<http::Response>> Handler::execute(Call* call, const codec::JsonValue* claims) {
   const ServedEndpointPtr& endpoint = call->endpoint;
-  WEIR_CO_TRY(std::vector<columnar::Value> values,
-              arguments_of(*endpoint->definition, call->request, call->token == nullptr ? nullptr : &call->token->claims));
+  WEIR_CO_TRY(std::vector<columnar::Value> values, arguments_of(*endpoint->definition, call->request, claims));
   if (call->request.method == "GET" && wants_events(call->request)) {
     WEIR_CO_CHECK(co_await admit(call, http::RequestKind::kLive));
-    Feeds::Subscriber subscriber{call->caller(), std::nullopt};
+    Feeds::Subscriber subscriber{call->caller(), std::nullopt, call->user};
     if (call->token != nullptr) subscriber.expires_at = call->token->expires_at;
     WEIR_CO_TRY(std::unique_ptr<http::EventFeed> feed, co_await feeds_.subscribe(endpoint, std::move(values), subscriber));
     co_return http::event_stream(environment_.executor, std::move(feed));

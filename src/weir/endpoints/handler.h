@@ -6,6 +6,7 @@
 //
 // Invariants:
 // - A statement runs only after the origin, the token or the signature, and the rate have been checked.
+// - The endpoints of a copy are served only by handle_copy(), and no others are.
 // - A body is read only after its request has been admitted.
 #pragma once
 
@@ -35,6 +36,8 @@ class Handler final : public http::Handler {
   Handler(runtime::Environment& environment, const Backend& backend, HandlerOptions options);
 
   Task<http::Response> handle(http::Request request) override;
+  // For the HTTP listener, which has authenticated `user`, admitted the request and read its body.
+  Task<http::Response> handle_copy(auth::Caller user, std::string name, http::Request request);
   http::BodyRule body_rule(const http::Request& head) const override;
   // In Prometheus' text format.
   std::string metrics() const;
@@ -47,23 +50,26 @@ class Handler final : public http::Handler {
     http::Request request;
     ServedEndpointPtr endpoint = {};
     TokenPtr token = {};
+    std::optional<auth::Caller> user = {};  // of a copy
     std::shared_ptr<void> permits = {};
     Duration retry_after{};  // set with kThrottlingQuotaExceeded
 
-    // The subject of the token, or else the network of the address.
+    // The user, the subject of the token, or else the network of the address.
     std::string caller() const;
   };
 
   bool allows_origin(const http::Request& request, const std::string& origin) const;
   // Errors: any, with a message for the caller.
   Task<Result<http::Response>> route(Call* call);
+  Task<Result<http::Response>> route_copy(Call* call, std::string name);
+  http::Response finish(Call& call, Result<http::Response> result);
   Task<Result<http::Response>> describe(Call* call);
   Task<Result<void>> authenticate(Call* call, std::string token);
   Task<Result<void>> admit(Call* call, http::RequestKind kind);
   Result<void> limit_rate(Call& call);
   // Admits the request, reads its body, and checks what depends on that.
   Task<Result<void>> receive(Call* call);
-  Task<Result<http::Response>> execute(Call* call);
+  Task<Result<http::Response>> execute(Call* call, const codec::JsonValue* claims);
 
   runtime::Environment& environment_;
   const HandlerOptions options_;

@@ -81,18 +81,25 @@ Error Runner::report(const std::string& endpoint, const Error& cause) {
   return error_for_caller(cause);
 }
 
-Task<Result<ServedEndpointPtr>> Runner::find(std::string name) {
+Task<Result<void>> Runner::authorize(auth::Caller user, std::string name, bool is_insert) {
+  const Result<engine::EndpointAccess*> engine = backend_.engine();
+  if (!engine) co_return fail(ErrorCode::kUnavailable, "the server is starting or stopping");
+  co_return co_await call([&] { return (*engine)->authorize(user, name, is_insert); });
+}
+
+Task<Result<ServedEndpointPtr>> Runner::find(std::string name, bool is_copy) {
   const Result<engine::EndpointAccess*> engine = backend_.engine();
   if (!engine) co_return fail(ErrorCode::kUnavailable, "the server is starting or stopping");
   if (engine_ != *engine) engine_ = *engine;  // the engine's shard reads it during calls
   const MonoTime now = environment_.executor.now();
-  if (const auto found = entries_.find(name); found != entries_.end() && engine_->is_current(*found->second.endpoint)) {
+  if (const auto found = entries_.find(name);
+      found != entries_.end() && found->second.endpoint->is_copy == is_copy && engine_->is_current(*found->second.endpoint)) {
     Entry& entry = found->second;
     if (now < entry.until) co_return entry.endpoint;
     // While one request renews a lease that has just ended, the others keep using it.
     if (now < entry.until + kLeaseTime) entry.until = now + kLeaseTime;
   }
-  const Result<ServedEndpointPtr> endpoint = co_await call([&] { return engine_->find(name); });
+  const Result<ServedEndpointPtr> endpoint = co_await call([&] { return engine_->find(name, is_copy); });
   if (!endpoint) {
     entries_.erase(name);
     if (endpoint.error().code() == ErrorCode::kNotFound) co_return fail(ErrorCode::kNotFound, "no such endpoint");

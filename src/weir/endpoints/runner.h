@@ -51,7 +51,9 @@ class Runner {
   Runner(runtime::Environment& environment, const Backend& backend) : environment_(environment), backend_(backend) {}
 
   // Errors: kNotFound, kUnavailable.
-  Task<Result<ServedEndpointPtr>> find(std::string name);
+  Task<Result<ServedEndpointPtr>> find(std::string name, bool is_copy);
+  // As in engine::EndpointAccess; also kUnavailable.
+  Task<Result<void>> authorize(auth::Caller user, std::string name, bool is_insert);
   // Never waits. Nullopt if run() is needed. `values` are unchanged afterwards.
   std::optional<ResultRows> try_run(const engine::ServedEndpoint& endpoint, std::vector<columnar::Value>& values);
   // Errors: kInvalidArgument, kAlreadyExists, kMessageTooLarge, kDeadlineExceeded, kUnavailable.

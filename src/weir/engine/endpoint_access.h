@@ -27,16 +27,20 @@ struct ServedEndpoint {
   std::optional<uint64_t> version = {};  // of Privileges
   bool is_stale = false;                 // an input has stopped or is behind
   auth::Secret secret = {};              // of its signatures
+  bool is_copy = false;                  // of weir sql load --schema, so only Weir's users may call it
 };
 using ServedEndpointPtr = std::shared_ptr<const ServedEndpoint>;
 
 class EndpointAccess {
  public:
-  // Errors: kNotFound; any other if the endpoint is invalid, its owner lacks a permission, or its secret cannot be read.
-  virtual runtime::Task<Result<ServedEndpointPtr>> find(std::string name) = 0;
+  // Errors: kNotFound, also unless `is_copy` matches; any other if the endpoint is invalid, its owner lacks a permission, or its
+  // secret cannot be read.
+  virtual runtime::Task<Result<ServedEndpointPtr>> find(std::string name, bool is_copy) = 0;
+  // Whether `user` may call the copy `name`, if it exists. Errors: kTopicAuthorizationFailed.
+  virtual runtime::Task<Result<void>> authorize(auth::Caller user, std::string name, bool is_insert) = 0;
   // Whether the objects and the owner's permissions are unchanged since find().
   virtual bool is_current(const ServedEndpoint& endpoint) const = 0;
-  // All valid endpoints, with only their names, definitions and comments.
+  // All valid endpoints except those of copies, with only their names, definitions and comments.
   virtual std::vector<ServedEndpoint> list() const = 0;
 
   // Null if the text, from sql::Endpoint::text_for(), is not a lookup. Like execute(), the plan returns up to one row more than

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/columnar/expression/failure.h"
+
 namespace weir::streams {
 namespace {
 
@@ -38,7 +40,11 @@ constexpr auto kLinearFunctions = std::to_array<std::string_view>({"=",
                                                                    "upper",
                                                                    "date_trunc",
                                                                    "date_part",
-                                                                   "extract"});
+                                                                   "extract",
+                                                                   columnar::kValueOrNull,
+                                                                   columnar::kTrueOrFailed,
+                                                                   columnar::kFailureOf,
+                                                                   columnar::kUnlessFailed});
 
 bool is_machine_value(const ExpressionPtr& expression) {
   const columnar::TypeKind kind = expression->type().kind;

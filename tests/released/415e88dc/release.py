@@ -67,6 +67,9 @@ def access(node):
 def calls(node):
     for path, body, user in CALLS:
         status, response = node.endpoints.call(path, body, user)
+        if status == 404 and path.startswith("/dev/"):  # later releases serve a copy only to their users
+            status, text = node.exchange(path.replace("/dev/", "/endpoints/dev."))
+            response = json.loads(text)
         yield [path, user, response if status == 200 else status]
 
 

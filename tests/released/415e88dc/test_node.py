@@ -11,6 +11,7 @@ class SingleNode(ReleaseCase):
         """
         deployment = self.open("node").start()
         self.check_stored_results()
+        self.assertEqual(deployment[0].endpoints.call("/dev/invoice?id=0", user="ann")[0], 404)
         self.check_files_are_kept()
         self.check_round(2)
         deployment[0].restart()

@@ -10,6 +10,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/failure.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 
@@ -56,7 +57,24 @@ Result<Aggregate> extended_aggregate(const AggregateExtension& extension, Expres
                    .extension = std::make_shared<const AggregateExtension>(extension)};
 }
 
+Aggregate with_caught_overflow(const Aggregate& inner, AggregateExtension::Function function, std::string_view name, Type type) {
+  const auto extension =
+      std::make_shared<const AggregateExtension>(AggregateExtension{.function = function,
+                                                                    .name = fmt::format("{}[{}]", name, inner.text()),
+                                                                    .inner = std::make_shared<const Aggregate>(inner)});
+  return {
+      .kind = AggregateKind::kExtended, .argument = inner.argument, .filter = inner.filter, .type = type, .extension = extension};
+}
+
 }  // namespace
+
+Aggregate make_aggregate_or_null(const Aggregate& inner) {
+  return with_caught_overflow(inner, AggregateExtension::Function::kValueOrNull, kValueOrNull, inner.type);
+}
+
+Aggregate make_aggregate_failure(const Aggregate& inner) {
+  return with_caught_overflow(inner, AggregateExtension::Function::kFailureOf, kFailureOf, {TypeKind::kText});
+}
 
 std::string AggregateExtension::text(const std::string& argument) const {
   switch (function) {
@@ -66,6 +84,8 @@ std::string AggregateExtension::text(const std::string& argument) const {
     case Function::kApproxPercentile: return fmt::format("approx_percentile({}, {})", argument, fraction);
     case Function::kBitwise:
     case Function::kVariance:
+    case Function::kValueOrNull:
+    case Function::kFailureOf:
     case Function::kPairStatistic: return fmt::format("{}({})", name, argument);
     case Function::kPercentileCont:
     case Function::kPercentileDisc:

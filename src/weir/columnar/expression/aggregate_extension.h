@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "weir/columnar/expression/collection.h"
@@ -23,12 +24,15 @@ struct AggregateExtension {
     kBitwise,
     kVariance,
     kPairStatistic,  // the argument is the array {y, x}, without NULLs
+    kValueOrNull,    // the result of `inner`, without its error
+    kFailureOf,      // that error (failure.h)
   };
   Function function = Function::kMaxBy;
   double fraction = 0;  // of a percentile, from 0 to 1
   bool is_descending = false;
-  std::string name = {};               // of the last three
-  bool has_wide_json_numbers = false;  // as in SortOrder
+  std::string name = {};                        // of the last five
+  bool has_wide_json_numbers = false;           // as in SortOrder
+  std::shared_ptr<const Aggregate> inner = {};  // of the last two; only the type of its argument matters
 
   // The call without FILTER. It is part of stored plans, so it must never change.
   std::string text(const std::string& argument) const;
@@ -47,6 +51,9 @@ Result<Aggregate> make_float_variance(bool is_population, ExpressionPtr value, E
 // regr_count, or an aggregate of functions/pair_statistics.h. Both arguments have type double precision.
 Result<Aggregate> make_pair_aggregate(const std::string& name, const ExpressionPtr& y, const ExpressionPtr& x,
                                       ExpressionPtr filter);
+// For an aggregate whose result can overflow: that result or NULL, and the failure. Neither reports an error.
+Aggregate make_aggregate_or_null(const Aggregate& inner);
+Aggregate make_aggregate_failure(const Aggregate& inner);
 
 // The argument of max_by and min_by, which is NULL if the key is. Defined in collection.cc.
 ExpressionPtr make_keyed_value(ExpressionPtr value, SortKey key);

@@ -7,6 +7,7 @@
 #include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/failure.h"
 #include "weir/columnar/expression/special_form.h"
 
 namespace weir::columnar {
@@ -58,6 +59,7 @@ class Junction final : public Compound {
   std::string_view function() const override { return is_and_ ? "and" : "or"; }
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    if (can_fail() && is_catching_errors()) return evaluate_in_any_order(batch, selected, errors);
     auto result = std::make_shared<Column>(*arguments().front()->evaluate(batch, selected, errors));
     for (size_t i = 1; i < arguments().size(); ++i) {
       std::vector<uint32_t> open;
@@ -75,6 +77,25 @@ class Junction final : public Compound {
   }
 
  private:
+  // An argument that fails is left out, and its error counts only if the others do not decide the row (failure.h).
+  ColumnPtr evaluate_in_any_order(const Batch& batch, Selection selected, RowErrors& errors) const {
+    RowErrors all;
+    const auto value_of = [&](size_t argument, Selection rows) {
+      RowErrors found;
+      ColumnPtr values = arguments()[argument]->evaluate(batch, rows, found);
+      all.append_range(found);
+      return with_failed_rows_replaced(std::move(values), found, {type(), is_and_});
+    };
+    auto result = std::make_shared<Column>(*value_of(0, selected));
+    for (size_t i = 1; i < arguments().size(); ++i) {
+      const std::vector<uint32_t> open = undecided(*result, selected);
+      if (!open.empty()) combine(*result, *value_of(i, &open), is_and_);
+    }
+    std::erase_if(all, [&](const RowError& error) { return result->get<bool>(error.row) != is_and_; });
+    errors.append_range(all);
+    return result;
+  }
+
   std::vector<uint32_t> undecided(const Column& result, Selection selected) const {
     if (!is_and_) return rows_where_not_true(result, selected);
     // A NULL is stored as false, but does not decide an AND.

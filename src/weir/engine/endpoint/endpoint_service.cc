@@ -18,6 +18,7 @@ class EndpointRequest final : private runtime::Timer {
  public:
   EndpointRequest(runtime::Executor& executor, const ServedEndpoint& endpoint) {
     request_->caller = endpoint.owner;
+    request_->session.is_endpoint_call = true;
     executor.arm(*this, executor.now() + std::chrono::microseconds(endpoint.definition->timeout_us));
   }
   const RequestPtr& get() const { return request_; }
@@ -34,6 +35,8 @@ class EndpointRequest final : private runtime::Timer {
 
   const RequestPtr request_ = std::make_shared<Request>();
 };
+
+bool is_part_of_copy(const ObjectEntry& entry) { return entry.load && !entry.load->is_live; }
 
 // Skipped records make a result incomplete, but not outdated.
 bool has_outdated_rows(const WarningSubject& subject) {
@@ -66,10 +69,11 @@ Task<void> EndpointService::refresh_catalog() {
   co_await deployment_->refresh();
 }
 
-Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name) {
+Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name, bool is_copy) {
   if (store_.objects().entry(name) == nullptr) co_await refresh_catalog();
   const ObjectEntry* const entry = store_.objects().entry(name);
-  if (entry == nullptr || entry->kind != sql::ObjectKind::kEndpoint) co_return fail(ErrorCode::kNotFound);
+  if (entry == nullptr || entry->kind != sql::ObjectKind::kEndpoint || is_part_of_copy(*entry) != is_copy)
+    co_return fail(ErrorCode::kNotFound);
   const sql::ObjectPtr object = store_.objects().catalog.find(name);
   if (object->endpoint == nullptr) {
     const auto invalid = store_.objects().invalid.find(name);
@@ -79,11 +83,12 @@ Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name) {
   // After a switch to the standby, an acknowledged row would be lost.
   if (object->endpoint->is_insert && !store_.hold_reason().empty())
     co_return fail(ErrorCode::kUnavailable, std::string(store_.hold_reason()));
-  const auto served = std::make_shared<ServedEndpoint>(ServedEndpoint{.name = name, .definition = object->endpoint});
+  const auto served =
+      std::make_shared<ServedEndpoint>(ServedEndpoint{.name = name, .definition = object->endpoint, .is_copy = is_copy});
   served->owner = entry->owner.empty() ? internal_caller() : caller_of({entry->owner, entry->host, entry->user});
   served->version = privileges_.version(served->owner);
   WEIR_CO_CHECK(co_await check_owner(&served->owner, entry->user, object));
-  if (object->endpoint->access == sql::Endpoint::Access::kSignature) {
+  if (object->endpoint->access == sql::Endpoint::Access::kSignature && !is_copy) {
     WEIR_CO_TRY(std::string secret, co_await context_.connectors.resolve_secret(object->endpoint->signature.secret));
     served->secret = auth::Secret(std::move(secret));
   }
@@ -93,6 +98,11 @@ Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name) {
   co_return served;
 }
 
+Task<Result<void>> EndpointService::authorize(auth::Caller user, std::string name, bool is_insert) {
+  std::vector<RequiredPrivilege> required{{is_insert ? auth::Permission::kWrite : auth::Permission::kRead, std::move(name)}};
+  co_return co_await privileges_.require(&user, std::move(required));
+}
+
 bool EndpointService::is_current(const ServedEndpoint& endpoint) const {
   return privileges_.version(endpoint.owner) == endpoint.version;
 }
@@ -100,7 +110,7 @@ bool EndpointService::is_current(const ServedEndpoint& endpoint) const {
 std::vector<ServedEndpoint> EndpointService::list() const {
   std::vector<ServedEndpoint> all;
   for (const auto& [name, object] : store_.objects().catalog.all()) {
-    if (object->endpoint == nullptr) continue;
+    if (object->endpoint == nullptr || is_part_of_copy(*store_.objects().entry(name))) continue;
     const auto comment = object->comments.find("");
     all.push_back({name, object->endpoint, comment == object->comments.end() ? "" : comment->second});
   }

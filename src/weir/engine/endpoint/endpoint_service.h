@@ -18,7 +18,8 @@ class EndpointService final : public EndpointAccess {
                   CurrentReads deployment, QueryService& queries)
       : engine_(engine), context_(context), store_(store), privileges_(privileges), deployment_(deployment), queries_(queries) {}
 
-  Task<Result<ServedEndpointPtr>> find(std::string name) override;
+  Task<Result<ServedEndpointPtr>> find(std::string name, bool is_copy) override;
+  Task<Result<void>> authorize(auth::Caller user, std::string name, bool is_insert) override;
   bool is_current(const ServedEndpoint& endpoint) const override;
   std::vector<ServedEndpoint> list() const override;
   Task<GenericPlanPtr> plan(ServedEndpointPtr endpoint, std::string text) override;

@@ -4,9 +4,9 @@
 
 #include "weir/base/activity.h"
 #include "weir/console/json.h"
-#include "weir/console/local_sql_routes.h"
 #include "weir/node/sql/endpoint_listener.h"
 #include "weir/node/sql/frames.h"
+#include "weir/node/sql/process_routes.h"
 
 namespace weir::node {
 namespace {
@@ -105,8 +105,8 @@ Task<void> ChildService::respond(ChildService* self, Exchange exchange, ChildReq
 }
 
 Task<Result<void>> ChildService::respond_to(Exchange exchange, RelayHttp call) {
-  CallerEngine engine = engine_for(std::move(call.caller));
-  console::LocalSqlRoutes routes(environment_, engine);
+  CallerEngine engine = engine_for(call.caller);
+  SqlProcessRoutes routes(environment_, engine, endpoints_, std::move(call.caller));
   http::Router router{http::CsrfGuard({})};
   routes.add_routes(router);
   // The broker has checked the host and the origin, and has removed those fields.

@@ -20,7 +20,7 @@ class ChildService {
 
   // All arguments outlive the service. `engine_started` is set when engine startup has succeeded or failed.
   ChildService(runtime::Environment& environment, EngineHost& host, StatementGuard& guard, runtime::Event& engine_started,
-               const EndpointListener& endpoints)
+               EndpointListener& endpoints)
       : environment_(environment),
         host_(host),
         guard_(guard),
@@ -60,7 +60,7 @@ class ChildService {
   EngineHost& host_;
   StatementGuard& guard_;
   runtime::Event& engine_started_;
-  const EndpointListener& endpoints_;
+  EndpointListener& endpoints_;
   LocalSessions sessions_;
 };
 

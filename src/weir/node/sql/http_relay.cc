@@ -7,6 +7,8 @@
 #include "weir/console/sql_text.h"
 #include "weir/http/admission.h"
 #include "weir/http/json_response.h"
+#include "weir/http/peer.h"
+#include "weir/node/sql/process_routes.h"
 #include "weir/node/sql/sql_supervisor.h"
 
 namespace weir::node {
@@ -20,12 +22,13 @@ bool stays_in_broker(const http::Field& field) {
 }
 
 // When the client disconnects, closing the stream cancels its statement.
-Task<Result<HttpResponseHead>> request_head(SqlInstance* instance, runtime::Stream* stream, auth::Caller caller,
+Task<Result<HttpResponseHead>> request_head(SqlInstance* instance, runtime::Stream* stream, auth::Caller caller, bool is_shared,
                                             http::Request request) {
   runtime::FairSemaphore::Permit upload;
   if (request.body.size() > http::Admission::kSmallBodyBytesMax) {
     WEIR_CO_TRY(upload, co_await instance->admit_upload(caller, request.gone));
   }
+  if (is_shared && request.method == "POST") caller.is_owner = http::is_from_owner(request);
   const CloseOnStop closer(*stream, request.gone);
   std::erase_if(request.fields, &stays_in_broker);
   RelayHttp call{.caller = std::move(caller),
@@ -78,6 +81,7 @@ void HttpRelay::add_routes(http::Router& router) {
   router.add("GET", "/views/{name}", *this, &HttpRelay::relay);
   router.add("POST", "/api/query", *this, &HttpRelay::relay, console::sql_body());
   router.add("POST", "/api/describe", *this, &HttpRelay::relay, console::sql_body());
+  add_endpoint_copy_routes(router, *this, &HttpRelay::relay);
 }
 
 // Monitoring tools poll this list, and must not start the process.
@@ -98,7 +102,8 @@ Task<Result<http::Response>> HttpRelay::exchange(http::Request request) {
   if (waiting_ > kStalledRequestsMax && !instance->is_responsive())
     co_return fail(ErrorCode::kUnavailable, "the SQL process is not responding");
   WEIR_CO_TRY(std::unique_ptr<runtime::Stream> stream, co_await instance->calls().acquire());
-  WEIR_CO_TRY(HttpResponseHead head, co_await request_head(instance.get(), stream.get(), caller_, std::move(request)));
+  WEIR_CO_TRY(HttpResponseHead head,
+              co_await request_head(instance.get(), stream.get(), caller_, is_shared_, std::move(request)));
   http::Response response{.status = head.status,
                           .content_type = std::move(head.content_type),
                           .fields = std::move(head.fields),

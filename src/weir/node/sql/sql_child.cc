@@ -32,7 +32,7 @@ class SqlChild {
         engine_environment_(with_disk(*options.shards.environment, state_disk_)),
         broker_(engine_environment_, *options.engine_link, start.broker),
         host_(*options.shards.here, *options.shards.there, engine_environment_, kStateLockWaitMax),
-        endpoints_(environment, options.shards, host_, &guard_, options.process),
+        endpoints_(environment, options.shards, host_, &guard_, options.process, options.endpoints),
         service_(environment, host_, guard_, engine_started_, endpoints_),
         streams_(environment.executor),
         tasks_(environment.executor) {}
@@ -40,10 +40,11 @@ class SqlChild {
   Task<void> run(runtime::Stream* control) {
     tasks_.spawn(&SqlChild::start_engine, this);
     tasks_.spawn(&SqlChild::accept_streams, this);
-    streams_.spawn(&SqlChild::serve_endpoints, this);
+    streams_.spawn(&SqlChild::open_endpoints, this);
     (void)co_await serve_heartbeats(control);
     stopping_.request_stop();
     (void)co_await streams_.join();
+    co_await endpoints_.stop();
     (void)co_await engine_started_.wait(environment_.executor);
     co_await host_.stop();
     co_await host_.call([this] { return broker_.close(); });
@@ -68,18 +69,16 @@ class SqlChild {
     self->engine_started_.set();
   }
 
-  static Task<void> serve_endpoints(SqlChild* self) {
-    const std::optional<EndpointOptions>& options = self->options_.endpoints;
-    if (!options) co_return;
+  static Task<void> open_endpoints(SqlChild* self) {
     runtime::Executor& executor = self->environment_.executor;
     const runtime::StopToken stop = self->stopping_.token();
     for (bool has_failed = false; !stop.stop_requested(); has_failed = true) {
-      const Result<void> opened = co_await self->endpoints_.open(*options, self->start_.service_tls);
-      if (!opened && !has_failed)
+      const Result<void> opened = co_await self->endpoints_.open(self->start_.service_tls);
+      if (opened) break;
+      if (!has_failed)
         self->environment_.log.error("cannot open weir.endpoints.listener; will retry: {}", opened.error().describe());
-      (void)co_await runtime::sleep_until(executor, opened ? kFarFuture : executor.now() + kEndpointRetryInterval, stop);
+      (void)co_await runtime::sleep_until(executor, executor.now() + kEndpointRetryInterval, stop);
     }
-    co_await self->endpoints_.stop();
   }
 
   static Task<void> accept_streams(SqlChild* self) {

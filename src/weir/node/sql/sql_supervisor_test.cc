@@ -8,11 +8,11 @@
 #include "weir/auth/scram.h"
 #include "weir/base/internal_topics.h"
 #include "weir/base/text.h"
-#include "weir/console/local_sql_routes.h"
 #include "weir/http/fetch.h"
 #include "weir/node/broker_fixture_test.h"
 #include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/http_relay.h"
+#include "weir/node/sql/process_routes.h"
 #include "weir/node/sql/sql_child.h"
 #include "weir/protocol/alter_user_scram_credentials.h"
 #include "weir/runtime/local_shard.h"
@@ -172,7 +172,8 @@ TEST_F(SupervisedSql, relays_every_route) {
   runtime::LocalShard shard(runtime::ShardId(0), environment.executor);
   EngineHost host(shard, shard, environment);
   CallerEngine engine(host);
-  console::LocalSqlRoutes local(environment, engine);
+  EndpointListener endpoints(environment, {&shard, &shard, &environment}, host, nullptr, nullptr, std::nullopt);
+  SqlProcessRoutes local(environment, engine, endpoints, {});
   SqlSupervisor supervisor(environment, nullptr);
   size_t waiting = 0;
   HttpRelay relay(supervisor, waiting, {});

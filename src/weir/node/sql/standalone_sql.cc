@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/console/local_sql_routes.h"
 #include "weir/console/stored_state.h"
 #include "weir/node/auth/allow_all.h"
 #include "weir/node/http/http_service.h"
@@ -15,6 +14,7 @@
 #include "weir/node/sql/local_sessions.h"
 #include "weir/node/sql/member_name.h"
 #include "weir/node/sql/pg_service.h"
+#include "weir/node/sql/process_routes.h"
 #include "weir/node/sql/view_metrics.h"
 #include "weir/node/version.h"
 #include "weir/runtime/task_group.h"
@@ -29,7 +29,7 @@ constexpr Duration kGroupLoadRetryInterval = 1s;
 class SqlPages final : public http::Handler, public console::NodeInfoSource, public console::UserBackendFactory {
  public:
   SqlPages(runtime::Environment& environment, const StandaloneSqlOptions& options, const runtime::Event& ready, EngineHost& host,
-           const EndpointListener& endpoints)
+           EndpointListener& endpoints)
       : environment_(environment),
         options_(options),
         ready_(ready),
@@ -62,10 +62,10 @@ class SqlPages final : public http::Handler, public console::NodeInfoSource, pub
     co_return response;
   }
 
-  console::UserBackends backends_for(const auth::Caller& /*caller*/) override {
+  console::UserBackends backends_for(const auth::Caller& caller) override {
     return {.client = {.bootstrap = options_.bootstrap, .client_id = "weir-console"},
             .engine = std::make_unique<CallerEngine>(engine_),
-            .sql = std::make_unique<console::LocalSqlRoutes>(environment_, engine_)};
+            .sql = std::make_unique<SqlProcessRoutes>(environment_, engine_, endpoints_, caller)};
   }
 
   console::NodeInfo node_info() const override {
@@ -93,7 +93,7 @@ class SqlPages final : public http::Handler, public console::NodeInfoSource, pub
   const StandaloneSqlOptions& options_;
   const runtime::Event& ready_;
   EngineHost& host_;
-  const EndpointListener& endpoints_;
+  EndpointListener& endpoints_;
   CallerEngine engine_;
 };
 
@@ -163,16 +163,19 @@ Task<Result<void>> run_standalone_sql(runtime::Environment environment, Standalo
   runtime::Event ready;
   EngineHost host(*shards.here, *shards.there, *shards.environment);
   CallerEngine engine(host);
-  EndpointListener endpoints(environment, shards, host, nullptr, options.process);
+  EndpointListener endpoints(environment, shards, host, nullptr, options.process, options.endpoints);
   SqlPages pages(environment, options, ready, host, endpoints);
   const AllowAll access_control;
   console::FileState state(environment, options.engine.dir + "/console.json");
+  AccessTokenFile token_file(environment, options.token, options.engine.dir);
+  WEIR_CO_CHECK(co_await token_file.open());
   HttpServiceOptions http_options{access_control, pages, pages, pages, state, options.engine.dir + "/history"};
   http_options.proxy = options.http.proxy;
   http_options.limits = options.http.limits;
+  http_options.token = token_file.token();
   HttpService http_service(environment, http_options);
   LocalSessions sessions(environment, host, nullptr);
-  PgService pg_service(environment, options.postgres, sessions);
+  PgService pg_service(environment, options.postgres, sessions, token_file);
   Result<void> outcome = co_await http_service.listen(options.http);
   if (outcome) {
     http_service.serve();
@@ -190,10 +193,12 @@ Task<Result<void>> run_standalone_sql(runtime::Environment environment, Standalo
     const auto made = co_await engine.execute(options.sql, {.unit = options.unit});
     if (!made) outcome = fail(made.error());
   }
-  if (outcome && options.endpoints) outcome = co_await endpoints.open(*options.endpoints, options.endpoint_tls);
+  if (outcome) outcome = co_await endpoints.open(options.endpoint_tls);
   if (outcome) outcome = co_await pg_service.open();
   if (outcome) {
     (void)co_await pg_service.serve();
+    if (token_file.token() != nullptr)
+      environment.log.info("{}", token_file.announcement(console_link_of(options.http, http_service.local().port, "localhost")));
     ready.set();
     const auto sql = pg_service.endpoint();
     environment.log.info("serving the views of {} at http://{}{}", options.unit, http_service.local().text(),
@@ -202,9 +207,9 @@ Task<Result<void>> run_standalone_sql(runtime::Environment environment, Standalo
     while (!stop.stop_requested()) (void)co_await never.wait(environment.executor, Deadline::never(), stop);
     environment.log.info("stopping");
   }
-  co_await endpoints.stop();
   (void)co_await pg_service.stop();
   co_await http_service.stop();
+  co_await endpoints.stop();
   load.stop.request_stop();
   (void)co_await loading.join();
   co_await host.stop();

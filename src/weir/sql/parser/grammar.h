@@ -27,7 +27,7 @@ struct ParseState {
   std::vector<std::pair<Expr*, Identifier>> window_references;  // unresolved OVER references, pending a WINDOW clause
   std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
   const std::vector<VariableBinding>* variables = nullptr;      // null outside a dashboard or an endpoint
-  CreateEndpointStatement* endpoint = nullptr;                  // receives `references` and `chains`
+  CreateEndpointStatement* endpoint = nullptr;                  // receives `references`
   std::vector<std::string> with_names = {};                     // the WITH queries in scope
   std::optional<Error>* clock_error = nullptr;                  // see CreateViewStatement; null outside a plain view
 };

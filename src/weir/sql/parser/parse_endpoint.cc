@@ -10,7 +10,7 @@ namespace weir::sql {
 namespace {
 
 constexpr size_t kEndpointParametersMax = 100;
-constexpr size_t kEndpointReferencesMax = 10'000;  // likewise for chains of AND or OR
+constexpr size_t kEndpointReferencesMax = 10'000;
 
 Result<void> parse_parameter_source(TokenStream& in, ParameterDeclaration& parameter) {
   if (in.take_words("body")) {
@@ -85,10 +85,9 @@ Result<CreateEndpointStatement> parse_create_endpoint(TokenStream& in, ParseStat
   state.endpoint = nullptr;
   WEIR_TRY(endpoint.body, std::move(body));
   endpoint.body_at = in.since(begin);
-  if (std::max(endpoint.references.size(), endpoint.chains.size()) > kEndpointReferencesMax)
-    return in.text().error_at(
-        begin, SqlState::kProgramLimitExceeded,
-        fmt::format("endpoints can have at most {0} uses of parameters and {0} chains of AND or OR", kEndpointReferencesMax));
+  if (endpoint.references.size() > kEndpointReferencesMax)
+    return in.text().error_at(begin, SqlState::kProgramLimitExceeded,
+                              fmt::format("endpoints can have at most {} uses of parameters", kEndpointReferencesMax));
   if (state.topics->size() > earlier_topics)
     return in.text().error_at(begin, SqlState::kFeatureNotSupported, "an endpoint cannot name a topic",
                               "read a materialized view, or insert into a table");

@@ -109,20 +109,7 @@ Result<ExprPtr> parse_quantified(TokenStream& in, ParseState& state, ExprPtr val
   return finish_expr(in, std::move(expr));
 }
 
-bool is_plain_condition(const Expr& expr) {
-  using enum Expr::Kind;
-  constexpr std::string_view kComparisons[] = {"=", "<>", "!=", "<", "<=", ">", ">="};
-  constexpr Expr::Kind kPlainKinds[] = {kName, kNull, kBoolean, kNumber, kString, kAnd, kOr, kNot, kIs, kDistinct, kBetween, kIn};
-  if (expr.kind == kCast) return expr.operands.front()->kind == kParameter || expr.operands.front()->kind == kString;
-  const bool is_plain = expr.kind == kInfix ? std::ranges::contains(kComparisons, expr.words.front().text)
-                                            : std::ranges::contains(kPlainKinds, expr.kind);
-  return is_plain && std::ranges::all_of(expr.operands, [](const ExprPtr& operand) { return is_plain_condition(*operand); });
-}
-
-// `left_at` includes the parentheses of `left`.
-Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Span left_at, Level level) {
-  std::vector<ChainedCondition> chain;
-  if (level <= kAndLevel && state.endpoint != nullptr) chain.push_back({left_at, is_plain_condition(*left)});
+Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Level level) {
   ExprPtr expr = make_expr(level == kOrLevel    ? Expr::Kind::kOr
                            : level == kAndLevel ? Expr::Kind::kAnd
                                                 : Expr::Kind::kInfix,
@@ -142,12 +129,9 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Sp
       return parse_quantified(in, state, std::move(expr->operands[0]), word);
     }
     if (level > kAndLevel) expr->words.push_back(std::move(word));
-    const Span begin = in.peek().at;
     WEIR_TRY(ExprPtr right, parse_expression(in, state, above(level)));
-    if (!chain.empty()) chain.push_back({in.since(begin), is_plain_condition(*right)});
     expr->operands.push_back(std::move(right));
   } while (level != kCompareLevel && level_of(in.peek(), in.peek(1)) == level);
-  if (!chain.empty()) state.endpoint->chains.push_back(std::move(chain));
   if (level == kCompareLevel && level_of(in.peek(), in.peek(1)) == level) {
     const Expr& right = *expr->operands.back();
     const auto is_and = [](const Identifier& word) { return word.text == "&&"; };
@@ -160,13 +144,13 @@ Result<ExprPtr> parse_infix(TokenStream& in, ParseState& state, ExprPtr left, Sp
 }
 
 // Parses the operators of `level` that follow `left`.
-Result<ExprPtr> parse_operator_tail(TokenStream& in, ParseState& state, ExprPtr left, Span left_at, Level level) {
+Result<ExprPtr> parse_operator_tail(TokenStream& in, ParseState& state, ExprPtr left, Level level) {
   if (level == kIsLevel) return parse_is_test(in, state, std::move(left));
   if (level == kRangeLevel) {
     const bool is_negated = in.take_words("not");
     return parse_range_predicate(in, state, std::move(left), is_negated);
   }
-  return parse_infix(in, state, std::move(left), left_at, level);
+  return parse_infix(in, state, std::move(left), level);
 }
 
 }  // namespace
@@ -225,12 +209,11 @@ Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_l
                        "compute the inner part in a view");
   }
   ++state.depth;
-  const Span begin = in.peek().at;
   Result<ExprPtr> left = parse_operand(in, state);
   while (left) {
     const Level level = level_of(in.peek(), in.peek(1));
     if (level == kNoLevel || level < min_level) break;
-    left = parse_operator_tail(in, state, std::move(*left), in.since(begin), level);
+    left = parse_operator_tail(in, state, std::move(*left), level);
     if (left && in.is_at_symbol("::")) left = parse_suffixes(in, state, std::move(*left));  // a IN (1)::text is (a IN (1))::text
   }
   --state.depth;

@@ -239,19 +239,13 @@ struct ParameterDeclaration {
   bool has_default = false;
   std::optional<Identifier> default_value;  // nullopt for NULL
 };
-// An operand of AND or OR, with its parentheses.
-struct ChainedCondition {
-  Span at;
-  bool is_plain = false;  // it only compares columns, literals and parameters, so it cannot fail for some rows
-};
 struct CreateEndpointStatement {
   Identifier name;
   std::vector<ParameterDeclaration> parameters;
   std::vector<Option> options;
   std::variant<SelectStatement, InsertStatement> body;
   Span body_at;
-  std::vector<Identifier> references;                 // each :name in the body, in any order, and possibly repeated
-  std::vector<std::vector<ChainedCondition>> chains;  // the operands of each AND and OR, likewise
+  std::vector<Identifier> references;  // each :name in the body, in any order, and possibly repeated
   CreateMode creation = CreateMode::kPlain;
 };
 struct CreateFunctionStatement {

@@ -55,6 +55,7 @@ struct SessionContext {
   std::vector<PreparedStatementRow> prepared;
   std::optional<SchemaLoad> load;                     // it replaces search_path
   std::vector<std::optional<std::string>> arguments;  // see SourceText::arguments()
+  bool is_endpoint_call = false;                      // see optimizer/deferred_errors.h
 
   // Set by the binder.
   uint32_t sleep_calls = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "weir/columnar/expression/failure.h"
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/volatile.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
@@ -82,6 +83,7 @@ KeyCondition key_condition_of(const columnar::ExpressionPtr& condition) {
   if (condition == nullptr) return {};
   const std::string_view name = condition->function();
   const auto sides = condition->operands();
+  if (name == columnar::kTrueOrFailed) return key_condition_of(sides[0]);  // a row that is not read has no error
   if (name == "and" || name == "or") {
     std::vector<KeyCondition> operands;
     for (const columnar::ExpressionPtr& side : sides) operands.push_back(key_condition_of(side));

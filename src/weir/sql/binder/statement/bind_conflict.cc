@@ -8,7 +8,9 @@
 
 #include "weir/sql/binder/expression/assignment.h"
 #include "weir/sql/conflict_action.h"
+#include "weir/sql/optimizer/deferred_errors.h"
 #include "weir/sql/optimizer/steps.h"
+#include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {
@@ -84,6 +86,10 @@ Result<void> bind_conflict_action(const StatementContext& context, const InsertS
   ConflictAction action{.constraint = fmt::format("{}_pkey", statement.table.bare())};
   if (statement.on_conflict) action.kind = assigned.empty() ? ConflictAction::Kind::kSkip : ConflictAction::Kind::kUpdate;
   if (!assigned.empty()) WEIR_CHECK(bind_conflict_update(context.text, statement, table, assigned, action));
+  if (context.catalog.session() != nullptr && context.catalog.session()->is_endpoint_call) {
+    if (action.condition != nullptr) action.condition = with_deferred_errors(action.condition);
+    for (ExpressionPtr& column : action.columns) column = with_deferred_errors(column);
+  }
   insert.on_conflict = std::make_shared<const ConflictAction>(std::move(action));
   // The outcome reveals which keys exist.
   if (std::ranges::count(prepared.reads, table.name) == 0) prepared.reads.push_back(table.name);

@@ -1,7 +1,5 @@
 // Binds CREATE ENDPOINT: its parameters, its statement, and the rows that its result depends on.
 #include <algorithm>
-#include <array>
-#include <iterator>
 #include <map>
 #include <memory>
 #include <set>
@@ -17,8 +15,11 @@
 #include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/dashboard.h"
+#include "weir/sql/optimizer/deferred_errors.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/access_plan.h"
+#include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/planner/query_planner.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/system_views.h"
 
@@ -68,42 +69,6 @@ ValueSources sources_in(const CreateEndpointStatement& statement, Span part) {
   return sources;
 }
 
-// Puts the conditions that may restrict the rows to the caller's before those that may fail, because a failure for the row of
-// another caller would reveal something about that row.
-std::vector<Span> in_safe_order(const CreateEndpointStatement& statement, const std::vector<ChainedCondition>& chain) {
-  const auto rank = [&](const ChainedCondition& one) -> size_t {
-    const ValueSources sources = sources_in(statement, one.at);
-    // A condition without parameters may still get a claim from WITH, a subquery or `excluded`.
-    return one.is_plain ? 0 : 1 + (sources.has_request ? 2 : 0) + (sources.has_claim ? 0 : 1);
-  };
-  std::array<std::vector<Span>, 5> ranked;
-  for (const ChainedCondition& one : chain) ranked[rank(one)].push_back(one.at);
-  std::vector<Span> ordered;
-  for (const std::vector<Span>& some : ranked) ordered.insert(ordered.end(), some.begin(), some.end());
-  return ordered;
-}
-
-// Returns `whole` in parts, with the operands of each chain in_safe_order().
-std::vector<Span> ordered_parts_of(const CreateEndpointStatement& statement, Span whole) {
-  std::map<uint32_t, const std::vector<ChainedCondition>*> inner;  // the longest chain that begins at each position
-  for (const std::vector<ChainedCondition>& chain : statement.chains) {
-    if (chain.front().at.begin < whole.begin || chain.back().at.end > whole.end) continue;
-    const auto*& longest = inner[chain.front().at.begin];
-    if (longest == nullptr || longest->back().at.end < chain.back().at.end) longest = &chain;
-  }
-  std::vector<Span> parts;
-  for (const auto& [begin, written] : inner) {
-    if (begin < whole.begin) continue;  // it is part of an operand
-    const std::vector<Span> ordered = in_safe_order(statement, *written);
-    for (size_t i = 0; i < ordered.size(); ++i) {
-      parts.push_back({std::exchange(whole.begin, (*written)[i].at.end), (*written)[i].at.begin});
-      std::ranges::copy(ordered_parts_of(statement, ordered[i]), std::back_inserter(parts));
-    }
-  }
-  parts.push_back(whole);
-  return parts;
-}
-
 // Splits the body at its references to parameters.
 Result<void> set_endpoint_pieces(const SourceText& text, const CreateEndpointStatement& statement, Endpoint& endpoint) {
   const Span body = statement.body_at;
@@ -118,16 +83,15 @@ Result<void> set_endpoint_pieces(const SourceText& text, const CreateEndpointSta
     if (token.is_word("limit") || token.is_word("offset") || token.is_word("fetch")) is_in_limit.back() = true;
     if (is_in_limit.back() && token.is_symbol(":")) limits.insert(body.begin + token.at.begin);
   }
-  for (Span part : sources_in(statement, body).has_claim ? ordered_parts_of(statement, body) : std::vector{body}) {
-    for (auto at = references.lower_bound(part.begin); at != references.end() && at->first < part.end; ++at) {
-      const auto parameter = std::ranges::find(endpoint.parameters, at->second->text, &Endpoint::Parameter::name);
-      endpoint.pieces.push_back({std::exchange(endpoint.last_piece, "").append(text.at({part.begin, at->first})),
-                                 static_cast<size_t>(parameter - endpoint.parameters.begin()),
-                                 limits.contains(at->first) && columnar::is_integer(parameter->type.kind)});
-      part.begin = at->second->at.end;
-    }
-    endpoint.last_piece.append(text.at(part)).push_back(' ');
+  Span rest = body;
+  for (const auto& [begin, reference] : references) {
+    const auto parameter = std::ranges::find(endpoint.parameters, reference->text, &Endpoint::Parameter::name);
+    endpoint.pieces.push_back({std::string(text.at({rest.begin, begin})),
+                               static_cast<size_t>(parameter - endpoint.parameters.begin()),
+                               limits.contains(begin) && columnar::is_integer(parameter->type.kind)});
+    rest.begin = reference->at.end;
   }
+  endpoint.last_piece = text.at(rest);
   // Without its colon, "shopper = shopper" would show every caller all rows.
   for (size_t i = 0; i < statement.parameters.size(); ++i) {
     const Identifier& name = statement.parameters[i].name;
@@ -209,6 +173,28 @@ std::string analyze_endpoint_query(const StatementContext& context, Endpoint& en
       warning = fmt::format("each call scans all rows of \"{}\"; create an index on the column that it compares", relation.name);
   }
   return warning;
+}
+
+// Fails if the calls would, because their errors cannot be deferred. Only typed parameters keep an expression from being folded.
+Result<void> check_deferred_errors(const StatementContext& context, Span at, const Endpoint& endpoint) {
+  const std::string sql = endpoint.text_for(std::vector<columnar::Value>(endpoint.parameters.size()));
+  std::vector<columnar::Type> types = endpoint.parameter_types();
+  SourceText text(sql, &types, kDashboardCheckTimeUs, context.text.user());
+  PlanningBudget budget(sql.size());
+  budget.begin_statement(sql.size());
+  text.set_budget(&budget);
+  columnar::GenericPlanning planning;
+  planning.use_typed_parameters(types.size());
+  const FunctionScope functions(context.catalog, FunctionScope::Use::kAdHoc);
+  const Result<std::optional<Statement>> parsed = parse_first_statement(text);
+  if (!parsed || !*parsed) return {};
+  const auto* const insert = std::get_if<InsertStatement>(&(*parsed)->what);
+  const auto* const select =
+      insert != nullptr && insert->query ? &*insert->query : std::get_if<SelectStatement>(&(*parsed)->what);
+  if (select == nullptr) return {};
+  const Result<QueryPlanner::AdHocQuery> planned = QueryPlanner(text, context.catalog).plan_ad_hoc(*select);
+  if (planned) WEIR_CHECK(context.text.locate(at, with_deferred_errors(text, select->query.at, planned->query.plan)));
+  return {};
 }
 
 Result<void> set_endpoint_columns(const SourceText& text, Span at, Endpoint& endpoint) {
@@ -326,6 +312,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateEnd
   WEIR_CHECK(set_endpoint_pieces(context.text, statement, endpoint));
   const columnar::LiteralClock clock(kDashboardCheckTimeUs);
   WEIR_TRY(endpoint.statement, check_endpoint_body(context, statement, endpoint.parameter_types()));
+  WEIR_CHECK(check_deferred_errors(context, statement.body_at, endpoint));
   WEIR_CHECK(set_endpoint_columns(context.text, statement.body_at, endpoint));
   auto object = new_object(context, ObjectKind::kEndpoint, statement.name.text);
   for (const std::string& name : endpoint.statement->reads) {

@@ -1,7 +1,9 @@
 // Binds an ad hoc query.
 #include "weir/sql/binder/statement/statement_parts.h"
 
+#include "weir/sql/optimizer/deferred_errors.h"
 #include "weir/sql/optimizer/physical_plan.h"
+#include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/planner/query_planner.h"
 
 namespace weir::sql {
@@ -22,6 +24,9 @@ Result<SelectRows> select_rows_of(const StatementContext& context, const SelectS
 Result<Prepared> bind_statement(const StatementContext& context, const SelectStatement& statement) {
   QueryPlanner planner(context.text, context.catalog);
   WEIR_TRY(QueryPlanner::AdHocQuery ordered, planner.plan_ad_hoc(statement));
+  if (context.catalog.session() != nullptr && context.catalog.session()->is_endpoint_call) {
+    WEIR_TRY(ordered.query.plan, with_deferred_errors(context.text, statement.query.at, ordered.query.plan));
+  }
   WEIR_TRY(SelectRows rows, select_rows_of(context, statement, std::move(ordered)));
   return Prepared{"SELECT", std::move(rows), false, planner.reads()};
 }

@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/collection.h"
+#include "weir/columnar/expression/failure.h"
 
 namespace weir::streams {
 namespace {
@@ -71,6 +72,36 @@ class SortedExtremeBy final : public Accumulator {
   std::string key_;
 };
 
+// Returns the result of another aggregate without its error, or only that error.
+class CaughtOverflow final : public Accumulator {
+ public:
+  CaughtOverflow(const columnar::Aggregate& inner, bool returns_failure, const AccumulatorLayout& layout)
+      : Accumulator(layout.offset),
+        inner_(make_accumulator(inner, layout)),
+        type_(inner.type),
+        returns_failure_(returns_failure) {}
+
+  size_t size() const override { return inner_->size(); }
+  void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
+    inner_->add(values, rows, groups);
+  }
+  void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors& /*errors*/) const override {
+    RowErrors caught;
+    ColumnBuilder unused(type_);
+    inner_->finish(groups, returns_failure_ ? unused : into, caught);
+    if (!returns_failure_) return;
+    const ColumnPtr failures = columnar::failure_column(caught, unused.rows());
+    for (uint32_t group = 0; group < failures->rows; ++group) into.add_from(*failures, group);
+  }
+  std::vector<Table*> tables() override { return inner_->tables(); }
+  const Table* key_table() const override { return inner_->key_table(); }
+
+ private:
+  AccumulatorPtr inner_;
+  columnar::Type type_;
+  bool returns_failure_;
+};
+
 }  // namespace
 
 AccumulatorPtr make_extended(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout) {
@@ -91,6 +122,8 @@ AccumulatorPtr make_extended(const columnar::Aggregate& aggregate, const Accumul
     case kBitwise: return make_bit_counts(aggregate.extension->name, layout);
     case kVariance: return make_variance_sums(aggregate.extension->name, layout);
     case kPairStatistic: return make_pair_sums(aggregate.extension->name, layout);
+    case kValueOrNull: return std::make_unique<CaughtOverflow>(*aggregate.extension->inner, false, layout);
+    case kFailureOf: return std::make_unique<CaughtOverflow>(*aggregate.extension->inner, true, layout);
     case kApproxPercentile:
     case kPercentileCont:
     case kPercentileDisc: return make_percentile_cursor(aggregate, layout);
