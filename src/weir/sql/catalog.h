@@ -66,6 +66,7 @@ struct Object {
   std::string topic = {};               // sources, tables and sinks
   std::string dead_letter_topic = {};   // where the object writes what it cannot read or store; empty if it does not
   std::string late_topic = {};          // sources and tables: the option of that name
+  bool skips_by_default = false;        // sources and tables: it skips bad records although on_error does not say so
   bool has_key = false;                 // `key` identifies a row; an empty key then means a single row
   bool is_append_only = false;          // no row is ever updated or deleted
   bool has_ambiguous_null_key = false;  // see Query::has_ambiguous_null_key
@@ -94,6 +95,8 @@ struct Object {
   // Of a function or a plain view in the catalog of a user: why the user may not use it. Planning would evaluate its constants.
   std::shared_ptr<const Error> denial = {};
   std::shared_ptr<const ReaderView> reader_view = {};  // of a plain view whose rows depend on its reader; otherwise null
+  // Which column its stored statement, or that of an input, reads from the wrong relation, and the remedy. Usually empty.
+  std::string misread_column = {};
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
@@ -127,6 +130,9 @@ class Catalog {
     return object.denial == nullptr || is_rebinding_ ? Result<void>() : fail(*object.denial);
   }
   void set_rebinding(bool is_rebinding) { is_rebinding_ = is_rebinding; }
+  // Whether the statement is that of an existing object. It keeps the plan that it had, even if that misreads a column.
+  bool plans_stored_text() const { return plans_stored_text_ || is_rebinding_; }
+  void set_plans_stored_text(bool is_stored) { plans_stored_text_ = is_stored; }
 
   // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h), and accepts the
   // name of a replayed source (replayed_source.h).
@@ -152,6 +158,7 @@ class Catalog {
  private:
   int planner_version_ = kPlannerVersion;
   bool is_rebinding_ = false;
+  bool plans_stored_text_ = false;
   std::string user_ = "weir";
   std::shared_ptr<const RoleFacts> roles_;
   std::shared_ptr<SessionContext> session_;

@@ -9,6 +9,7 @@
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/statement/statement_parts.h"
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/names/column_schemas.h"
 #include "weir/sql/names/resolved_text.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/pg_catalog/session_context.h"
@@ -76,6 +77,19 @@ void adapt_table_readers(const CreateSource& table, Catalog& catalog) {
   }
 }
 
+// The rename would remove the schema that shows the mistake.
+Result<void> check_renamed_readers(const StatementContext& context, const std::string& renamed) {
+  for (const std::string& name : context.catalog.dependents(renamed)) {
+    const ObjectPtr reader = context.catalog.find(name);
+    if (reader->misread_column.empty()) continue;
+    return context.text.error_at(
+        context.at, SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("cannot rename \"{}\" while an object that depends on it misreads a column", renamed),
+        "replace that object first; SHOW WARNINGS names it");
+  }
+  return {};
+}
+
 void note_replaced_fields(const Object& table, const Catalog& catalog) {
   if (table.table == nullptr || catalog.resolutions() == nullptr) return;
   const ObjectPtr old = catalog.find(table.name);
@@ -103,6 +117,7 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
   } else if (const auto* rename = std::get_if<RenameObject>(&prepared.what)) {
     // The statements before a rename take effect on their own.
     WEIR_CHECK(check_dependents(context.text, catalog, invalid));
+    WEIR_CHECK(check_renamed_readers(context, rename->from));
     rename_object(catalog, rename->from, rename->to);
     for (const auto& [from, to] : rename->indexes) rename_object(catalog, from, to);
   } else if (const ObjectPtr object = object_of(prepared)) {
@@ -120,7 +135,18 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
 }
 
 Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
-                                               columnar::TimestampUs now) {
+                                               columnar::TimestampUs now, bool has_aliases = false);
+
+Result<std::vector<Prepared>> prepare_with_aliases(const SourceText& source, Catalog& catalog) {
+  const ResolvedText resolved = with_table_aliases(source);
+  Result<std::vector<Prepared>> prepared = prepare_resolved(resolved.text, catalog, source.parameters(), source.now(), true);
+  if (!prepared) return fail(resolved.in_original(source.all(), prepared.error()));
+  return prepared;
+}
+
+// `has_aliases`: the text is a result of with_table_aliases().
+Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& catalog, std::vector<columnar::Type>* parameters,
+                                               columnar::TimestampUs now, bool has_aliases) {
   SourceText source(text, parameters, now, catalog.user());
   // The limits are constants, not the configured ones, because a stored object must be planned the same way at every start.
   const bool is_bounded = catalog.rules().limits_planning;
@@ -140,6 +166,12 @@ Result<std::vector<Prepared>> prepare_resolved(std::string_view text, Catalog& c
   while (true) {
     WEIR_TRY(std::optional<Statement> statement, parse_statement(in));
     if (!statement) break;
+    if (!catalog.plans_stored_text()) {
+      // A rename by release 0.5.0 has left the old schema in the text of an endpoint.
+      const bool marks_unknown = catalog.session() == nullptr || !catalog.session()->is_endpoint_call;
+      WEIR_TRY(const bool needs_aliases, check_column_schemas(source, *statement, marks_unknown));
+      if (needs_aliases && !has_aliases) return prepare_with_aliases(source, catalog);
+    }
     budget.begin_statement(statement->at.end - statement->at.begin + argument_bytes);
     const columnar::FoldingScope folding(is_bounded ? std::optional(kFoldedBytesMax) : std::nullopt);
     const columnar::ZoneContext zone = zone_of_statement(*statement, after);

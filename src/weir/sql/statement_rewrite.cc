@@ -58,8 +58,8 @@ struct RenameTarget {
 // Replaces the references of a query to one relation. A WITH query of the same name hides the relation.
 class RelationRenamer {
  public:
-  RelationRenamer(std::string_view text, std::string_view from, RenameTarget to, TextEdits& edits, bool is_dashboard = false)
-      : text_(text), from_(from), to_(to), edits_(edits), is_dashboard_(is_dashboard) {}
+  RelationRenamer(std::string_view text, std::string_view from, RenameTarget to, TextEdits& edits, bool has_other_queries = false)
+      : text_(text), from_(from), to_(to), edits_(edits), has_other_queries_(has_other_queries) {}
 
   void rename_in(const Select& query) {
     visit(query);
@@ -70,7 +70,7 @@ class RelationRenamer {
       return std::ranges::any_of(tokens, [&](const Token& token) {
         const bool is_name = token.kind == TokenKind::kName || token.kind == TokenKind::kQuotedName;
         return is_name && token.text == name && !edits_.replaces(token.at.begin) &&
-               (!is_dashboard_ || (token.at.begin >= query.at.begin && token.at.begin < query.at.end));
+               (!has_other_queries_ || (token.at.begin >= query.at.begin && token.at.begin < query.at.end));
       });
     };
     const bool is_whole_name_used = is_used(from_);
@@ -79,6 +79,14 @@ class RelationRenamer {
       const std::string_view alias = is_whole_name_used ? from_ : relation->name.bare();
       if (is_whole_name_used || is_new_name_used || is_used(alias)) edits_.insert(relation->at.end, " AS " + print_name(alias));
     }
+  }
+
+  // For ON CONFLICT and RETURNING.
+  void rename_in(const InsertStatement& insert) {
+    for (const SelectItem& item : insert.returning) visit(item.value);
+    if (!insert.on_conflict) return;
+    for (const SelectItem& item : insert.on_conflict->assignments) visit(item.value);
+    visit(insert.on_conflict->where);
   }
 
   // What rename_in() has found.
@@ -129,8 +137,20 @@ class RelationRenamer {
     if (!relation.alias) unaliased_.push_back(&relation);
   }
 
+  // The old name of schema.table.column becomes an alias, which has no schema.
+  void remove_schema(const Expr& name) {
+    const std::vector<Identifier>& words = name.words;
+    const size_t longest = words.size() - (name.kind == Expr::Kind::kStar ? 0 : 1);
+    if (longest < 2 || longest > 3) return;
+    const Identifier& table = words[longest - 1];
+    const std::string_view schema = words[longest - 2].text;
+    if (name_in_schema(schema == kPublicSchema ? "" : schema, table.text) != from_) return;
+    edits_.replace({words.front().at.begin, table.at.begin}, words.front().is_quoted ? " " : "");
+  }
+
   void visit(const ExprPtr& expr) {
     if (expr == nullptr) return;
+    if (expr->kind == Expr::Kind::kName || expr->kind == Expr::Kind::kStar) remove_schema(*expr);
     has_star_ = has_star_ || expr->kind == Expr::Kind::kStar;
     for (const ExprPtr& operand : expr->operands) {
       if (expr->kind == Expr::Kind::kCall && operand != nullptr && operand->kind == Expr::Kind::kName &&
@@ -156,7 +176,7 @@ class RelationRenamer {
   std::string_view from_;
   RenameTarget to_;
   TextEdits& edits_;
-  bool is_dashboard_;  // the text has other queries, whose names do not matter
+  bool has_other_queries_;  // in the text, whose names do not matter
   std::vector<std::string_view> with_names_;
   std::vector<const Relation*> unaliased_;
   std::vector<const Relation*> references_;
@@ -190,25 +210,6 @@ Span declaration_span(std::span<const Token> tokens, const Identifier& column) {
     if (end->is_symbol(")") || end->is_symbol("]")) --depth;
   }
   return {first[-1].at.begin, end->at.begin};
-}
-
-std::vector<const Select*> queries_in(const Statement& statement) {
-  const auto& what = statement.what;
-  if (const auto* const view = std::get_if<CreateViewStatement>(&what)) return {&view->query};
-  if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) return {&sink->query};
-  if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) return {&alert->query};
-  std::vector<const Select*> queries;
-  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
-    for (const VariableDeclaration& variable : dashboard->variables) {
-      if (variable.query) queries.push_back(&variable.query->query);
-    }
-    for (const PanelDeclaration& panel : dashboard->panels) {
-      if (panel.query) queries.push_back(&panel.query->query);
-    }
-  } else if (const auto* const endpoint = std::get_if<CreateEndpointStatement>(&what)) {
-    if (const SelectStatement* const select = query_of(*endpoint)) queries.push_back(&select->query);
-  }
-  return queries;
 }
 
 struct TableReferences {
@@ -268,6 +269,30 @@ class ColumnClauses {
 
 }  // namespace
 
+std::vector<const Select*> queries_in(const Statement& statement) {
+  std::vector<const Select*> queries;
+  const auto add = [&]<typename Part>(this const auto& self, const Part& part) -> void {
+    if constexpr (std::is_same_v<Part, Select>) queries.push_back(&part);
+    if constexpr (requires { part.has_value(); }) part ? self(*part) : void();
+    if constexpr (requires { part.query; }) self(part.query);
+    if constexpr (std::is_same_v<Part, BacktestStatement>) self(part.alert);
+    if constexpr (std::is_same_v<Part, TestAlertStatement>) self(part.unsaved);
+    if constexpr (std::is_same_v<Part, CreateEndpointStatement>) std::visit(self, part.body);
+    if constexpr (std::is_same_v<Part, CreateDashboardStatement>) {
+      for (const VariableDeclaration& variable : part.variables) self(variable);
+      for (const PanelDeclaration& panel : part.panels) self(panel);
+    }
+  };
+  std::visit(add, statement.what);
+  return queries;
+}
+
+void rename_in_queries(std::string_view text, const Statement& statement, std::string_view from, std::string_view to,
+                       std::string_view schema, TextEdits& edits) {
+  for (const Select* const query : queries_in(statement))
+    RelationRenamer(text, from, {to, schema}, edits, true).rename_in(*query);
+}
+
 std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to, std::string_view schema) {
   const RenameTarget target{to, schema};
   const SourceText text(statement);
@@ -300,6 +325,7 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
     if (const auto* const insert = std::get_if<InsertStatement>(&endpoint->body)) {
       rename(insert->table);
       // The old name may qualify columns.
+      RelationRenamer(statement, from, target, edits).rename_in(*insert);
       if (insert->table.text == from && !insert->alias && (insert->on_conflict || !insert->returning.empty()))
         edits.insert(insert->table.at.end, " AS " + print_name(insert->table.bare()));
     }

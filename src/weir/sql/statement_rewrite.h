@@ -10,12 +10,21 @@
 
 namespace weir::sql {
 
+struct Select;           // parser/query_syntax.h
+struct Statement;        // parser/syntax.h
 struct TableAlteration;  // table_alteration.h
+class TextEdits;         // text_edits.h
+
+// The outermost queries of a statement.
+std::vector<const Select*> queries_in(const Statement& statement);
 
 // Returns the statement as it reads after the object `from` is renamed to `to`, whether it defines or reads that object. A table
 // or sink keeps its topic. A text that does not parse is unchanged. `schema` is that of `to`, or empty for public.
 std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to,
                                 std::string_view schema = {});
+// The same for the queries of one statement of `text`.
+void rename_in_queries(std::string_view text, const Statement& statement, std::string_view from, std::string_view to,
+                       std::string_view schema, TextEdits& edits);
 streams::PlanPtr with_renamed_leaves(const streams::PlanPtr& plan, std::string_view from, std::string_view to);
 // Renames an object of the catalog, also in the objects that read it.
 void rename_object(Catalog& catalog, const std::string& from, const std::string& to);

@@ -20,7 +20,9 @@ Result<void> plan_statement(const StoredStatement& statement, sql::Catalog& cata
   WEIR_CHECK(check_planner_version(statement.planner));
   catalog.set_planner_version(statement.planner);
   catalog.set_resolutions(sql::stored_resolutions(statement.sql, statement.resolution));
+  catalog.set_plans_stored_text(true);
   const Result<std::vector<sql::Prepared>> prepared = sql::prepare(statement.sql, catalog);
+  catalog.set_plans_stored_text(false);
   catalog.set_resolutions(nullptr);
   catalog.set_planner_version(sql::kPlannerVersion);
   if (!prepared) return fail(prepared.error());

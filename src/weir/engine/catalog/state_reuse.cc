@@ -46,6 +46,7 @@ std::string inlined_options_text(const sql::Catalog& catalog, const std::string&
 // taken from the logical plans, because the text of a method depends on the positions of columns that it does not read.
 std::string current_signature(const DataflowDefinition& dataflow, const PlanRecipe& recipe) {
   sql::Catalog catalog;
+  catalog.set_plans_stored_text(true);
   Definitions definitions;
   std::vector<std::string_view> texts;
   for (const StoredStatement& statement : recipe.statements) texts.emplace_back(statement.sql);

@@ -45,6 +45,18 @@ bool lists_grants(const std::string& table) {
   return table == "information_schema.role_table_grants" || table == "information_schema.table_privileges";
 }
 
+// A plain view is not an input of a plan.
+Names misreading_plain_views(const PreparedQueries& queries, const sql::Catalog& catalog) {
+  Names views;
+  for (const sql::Prepared& statement : queries.statements) {
+    for (const std::string& name : statement.reads) {
+      const sql::ObjectPtr* const read = catalog.all().find(name);
+      if (read != nullptr && (*read)->kind == sql::ObjectKind::kView && !(*read)->misread_column.empty()) views.insert(name);
+    }
+  }
+  return views;
+}
+
 std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
 
 size_t input_named(const QueryRun& query, const std::string& name) {
@@ -347,6 +359,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     subjects.push_back(warnings_.subject(name));
     query->computation().add_snapshot(input_named(*query, name), pin_for_query(*serving_view(*deployment_, name), statement));
   }
+  for (const std::string& name : misreading_plain_views(*queries, store_.objects().catalog))
+    subjects.push_back(warnings_.subject(name));
   const std::vector<std::vector<Warning>> warnings = co_await warnings_.each(std::move(subjects), &queries->caller);
   for (const std::vector<Warning>& of_one : warnings) {
     for (const Warning& warning : of_one) query->warn(warning);

@@ -9,6 +9,7 @@
 #include "weir/sql/binder/statement/dataflow_plan.h"
 #include "weir/sql/schema_names.h"
 #include "weir/sql/statement_options.h"
+#include "weir/sql/statement_rewrite.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/source/table_start.h"
 
@@ -56,6 +57,9 @@ class Isolation {
     for (const NameUse& use : one.names) {
       const std::string topic(use.name.bare());
       if (!use.name.text.starts_with(kTopicsSchema) || !use.name.is_qualified || !written_.contains(topic)) continue;
+      // The name of the topic may qualify columns.
+      rename_in_queries(text_.all(), one.statement, use.name.text, fmt::format("{}{}{}", kTopicsSchema, prefix_, topic),
+                        use.name.schema(), edits_);
       replace(use.name.at, std::string(kTopicsSchema) + print_name(prefix_ + topic));
     }
     const auto* const source = std::get_if<CreateSourceStatement>(&one.statement.what);

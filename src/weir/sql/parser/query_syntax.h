@@ -87,11 +87,13 @@ struct Expr {
   bool is_star_call() const { return kind == Kind::kCall && has_first; }             // f(*)
   bool compares_with_all() const { return kind == Kind::kQuantified && has_first; }  // ALL (array), not ANY (array)
   bool is_default() const { return kind == Kind::kNull && has_first; }               // SET column = DEFAULT
+  // No relation in FROM has the schema and the name that precede the column or the star (names/column_schemas.h).
+  bool has_unknown_schema() const { return (kind == Kind::kName || kind == Kind::kStar) && has_first; }
 
   Kind kind = Kind::kNull;
   bool is_negated = false;  // NOT IN, IS NOT NULL
   bool is_distinct = false;
-  bool has_first = false;  // set by the parser, and read only through the functions above
+  bool has_first = false;  // read only through the functions above
   bool has_last = false;   // the meaning depends on `kind`; see above
   uint32_t depth = 1;
   Span at;  // the whole expression

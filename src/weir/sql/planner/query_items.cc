@@ -50,6 +50,7 @@ Result<void> QueryPlanner::add_star(const Expr& star, const Scope& scope, std::v
     items.push_back({column.name, nullptr, column.column, star.at, {}, column.merged_kind});
     ++found;
   }
+  if (found > 0 && star.has_unknown_schema()) return wrong_schema_error(text_, star.at, star.words.back().text);
   if (relation == nullptr || found > 0) return {};
   const std::vector<std::string_view> known = scope.relations();
   return text_.error_at(star.at, SqlState::kUndefinedTable, fmt::format("missing FROM-clause entry for table \"{}\"", *relation),

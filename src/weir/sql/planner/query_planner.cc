@@ -112,6 +112,26 @@ Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement
   return AdHocQuery{std::move(query), wanted.limit, wanted.offset};
 }
 
+// An unqualified name finds the first outer column of that name, which may be t.name of a query further out. The plan of a stored
+// query must follow from its text in the same way in every release, so its columns keep their order.
+Result<void> QueryPlanner::order_outer_columns(Span at, OuterReferences& outer) const {
+  for (OuterReferences::Column& column : outer.columns) {
+    if (!column.relation.empty()) continue;
+    OuterReferences::Column& first = *std::ranges::find(outer.columns, column.name, &OuterReferences::Column::name);
+    if (&first == &column || first.value->text() == column.value->text()) continue;
+    if (!is_view_) {
+      std::swap(first, column);
+    } else if (!catalog_.plans_stored_text()) {
+      return text_.error_at(at, SqlState::kAmbiguousColumn,
+                            fmt::format("column reference \"{0}\" is ambiguous beside {1}.{0}", column.name, first.relation),
+                            "qualify it with the name of its relation");
+    } else if (FunctionScope::current() != nullptr && FunctionScope::current()->misread_column().empty()) {
+      FunctionScope::current()->misread_column() = column.name;
+    }
+  }
+  return {};
+}
+
 Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer, bool is_order_used) {
   constexpr size_t kNestingMax = 10;  // each correlated level is planned twice
   if (subquery_depth_ == kNestingMax) {
@@ -129,6 +149,9 @@ Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing
   if (planned && !outer.columns.empty() && FunctionScope::random_uses() > random_uses) {
     planned = text_.error_at(query.at, SqlState::kFeatureNotSupported, "random() is not supported in a correlated subquery",
                              "use a join; to pick rows, filter by row_number() OVER (PARTITION BY ... ORDER BY random())");
+  }
+  if (planned) {
+    if (Result<void> ordered = order_outer_columns(query.at, outer); !ordered) planned = fail(ordered.error());
   }
   if (planned && !outer.columns.empty()) {
     columnar::Schema values;

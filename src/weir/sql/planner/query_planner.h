@@ -144,6 +144,7 @@ class QueryPlanner {
   // Binds the item at `index`. An untyped literal gets its target type, or else text, and is marked in `result`.
   Result<ExpressionPtr> bind_item(Binder& binder, const Expr& expr, size_t index, const std::vector<columnar::Type>* target_types,
                                   Query& result) const;
+  Result<void> order_outer_columns(Span at, OuterReferences& outer) const;
   void join_outer_domain(Input& input) const;
   // Makes the last columns of `input` its outer columns.
   void add_outer_columns(Input& input) const;

@@ -15,6 +15,7 @@
 #include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/binder/expression/row_fields.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
+#include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
 
@@ -47,6 +48,16 @@ uint64_t binding_work(const Expr& expr, const Scope& scope, uint64_t compared) {
   constexpr uint64_t kCallWork = 10;
   if (expr.kind == Expr::Kind::kName) return 1 + scope.columns.size() / kColumnsPerUnit + compared;
   return (expr.operands.empty() ? 1 : kCallWork) + compared;
+}
+
+// Whether the qualifier of `name` is a relation of the query itself. A stored statement may rely on the outer one.
+bool hides_outer_relation(const Scope& scope, const Expr& name) {
+  const FunctionScope* const statement = FunctionScope::current();
+  if (name.words.size() != 2 || statement == nullptr) return false;
+  const Catalog& catalog = statement->catalog();
+  const bool is_stored = catalog.plans_stored_text() || statement->use() == FunctionScope::Use::kDashboard ||
+                         (catalog.session() != nullptr && catalog.session()->is_endpoint_call);
+  return !is_stored && std::ranges::contains(scope.relations(), name.words[0].text);
 }
 
 Result<void> convert_oids(std::string_view function, std::vector<ExpressionPtr>& arguments) {
@@ -191,7 +202,7 @@ Result<ExpressionPtr> Binder::name(const Expr& expr) {
       ungrouped_.push_back({expr.at, *found});
     return scope_column(*found, scope_.merged_kind(expr));
   }
-  if (context_ != nullptr) {
+  if (context_ != nullptr && !hides_outer_relation(scope_, expr)) {
     // An outer column is identified by two words, so a longer path is passed in that form.
     for (const Expr& field : expr.words.size() > 2 ? field_references(expr) : std::vector<Expr>()) {
       WEIR_TRY(ExpressionPtr outer, context_->outer_column(field));

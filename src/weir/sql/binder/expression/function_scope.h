@@ -47,6 +47,8 @@ class FunctionScope {
   Use use() const { return use_; }
   const Catalog& catalog() const { return catalog_; }
   SessionUse& session_use() { return session_use_; }
+  // A column that the plan of a stored statement takes from the wrong query; usually empty.
+  std::string& misread_column() { return misread_column_; }
   // The plain views that were planned for the statement's user (binder/statement/reader_view.cc).
   std::map<const Object*, ObjectPtr>& reader_views() { return reader_views_; }
   const FunctionCalls& calls() const { return calls_; }
@@ -71,6 +73,7 @@ class FunctionScope {
   FunctionScope* outer_;
   FunctionCalls calls_;
   SessionUse session_use_;
+  std::string misread_column_;
   std::map<const Object*, ObjectPtr> reader_views_;
   const UserFunction* inlined_ = nullptr;  // the function whose body is being bound
   BoundCalls bound_;                       // in the statement, or in that body

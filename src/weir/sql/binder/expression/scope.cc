@@ -12,7 +12,7 @@ namespace weir::sql {
 
 namespace {
 
-// In schema.relation.column, as some clients write it, the schema is ignored.
+// The schema of schema.relation.column has been checked (names/column_schemas.h).
 Result<std::optional<size_t>> find_scope_column(const Scope& scope, const SourceText& text, const Expr& name) {
   const std::string& target = name.words.back().text;
   const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;
@@ -49,6 +49,12 @@ std::string suggest_names(std::string_view target, std::vector<std::string_view>
   return fmt::format("available names: {}{}", fmt::join(names, ", "), is_long ? ", ..." : "");
 }
 
+std::unexpected<Error> wrong_schema_error(const SourceText& text, Span at, std::string_view relation) {
+  return text.error_at(at, SqlState::kUndefinedTable,
+                       fmt::format("invalid reference to FROM-clause entry for table \"{}\"", relation),
+                       fmt::format("\"{}\" is an alias here, or a table of another schema; omit the schema", relation));
+}
+
 Scope Scope::empty() { return {.schema = std::make_shared<const columnar::Schema>(), .columns = {}}; }
 
 Scope Scope::of(std::string relation, columnar::SchemaPtr schema, size_t visible) {
@@ -68,7 +74,7 @@ std::vector<std::string_view> Scope::relations() const {
   return names;
 }
 
-// As in PostgreSQL, a.b is first a column of relation a. With more words a field comes first, since the schema is not checked.
+// As in PostgreSQL, a.b is first a column of relation a. With more words a field comes first.
 Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& name) const {
   if (name.words.size() <= 2) {
     WEIR_TRY(const std::optional<size_t> column, find_scope_column(*this, text, name));
@@ -78,6 +84,7 @@ Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& na
     WEIR_TRY(const std::optional<size_t> column, find_scope_column(*this, text, field));
     if (column) return column;
   }
+  if (name.has_unknown_schema()) return std::nullopt;
   return find_scope_column(*this, text, name);
 }
 
@@ -97,8 +104,10 @@ std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr&
   }
   if (name.words.size() > 1) {
     const Identifier& relation = name.words[name.words.size() - 2];
-    if (std::ranges::find(known, relation.text) == known.end()) {
+    const bool is_known = std::ranges::contains(known, relation.text);
+    if (!is_known || name.has_unknown_schema()) {
       if (std::optional<Error> error = missing_field(text, *this, name)) return fail(std::move(*error));
+      if (is_known) return wrong_schema_error(text, name.at, relation.text);
       const std::string hint = known.empty()       ? "use the column name alone"
                                : known.size() == 1 ? fmt::format("the FROM clause contains {}", known[0])
                                                    : suggest_names(relation.text, known);

@@ -64,6 +64,9 @@ struct Scope {
 // Recognizes a column, array_agg() of one, and a cast.
 CatalogType catalog_type_of(const SourceText& text, const Scope& scope, const Expr& expr);
 
+// The error for a name with Expr::has_unknown_schema(), if the scope has a relation named `relation`.
+std::unexpected<Error> wrong_schema_error(const SourceText& text, Span at, std::string_view relation);
+
 // Returns a hint for the unknown name `target`: the most similar of `names`, or a list of `names` if none is similar.
 std::string suggest_names(std::string_view target, std::vector<std::string_view> names);
 

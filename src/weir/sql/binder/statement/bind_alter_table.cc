@@ -179,7 +179,7 @@ class AlterTableBinder {
     const Identifier& name = action.declaration.name;
     ExpressionPtr value = column_of(schema_, *schema_.find(name.text));
     if (action.conversion != nullptr) {
-      const Scope scope = Scope::of(table_.name, table_.plan->schema, table_.table->required.size());
+      const Scope scope = Scope::of(std::string(name_.bare()), table_.plan->schema, table_.table->required.size());
       WEIR_TRY(value, Binder(text_, scope, "transform expressions").value(*action.conversion));
     }
     Result<ExpressionPtr> cast = cast_for_assignment(text_, name.at, std::move(value), {name.text, type});

@@ -144,6 +144,7 @@ Result<void> bind_returning(const SourceText& text, const std::vector<SelectItem
       WEIR_TRY(ExpressionPtr value, Binder(text, scope, "RETURNING").column_value(expr));
       add(item.name ? item.name->text : default_column_name(expr), std::move(value));
     } else if (expr.words.empty() || expr.words.back().text == qualifier) {
+      if (expr.has_unknown_schema()) return wrong_schema_error(text, expr.at, qualifier);
       for (size_t i = 0; i < declared; ++i) add(schema->fields[i].name, column_of(*schema, i));
     } else {
       return text.error_at(expr.at, SqlState::kUndefinedTable,

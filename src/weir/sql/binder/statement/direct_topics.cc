@@ -11,6 +11,7 @@
 #include "weir/base/bytes.h"
 #include "weir/codec/crc32.h"
 #include "weir/sql/binder/expression/function_scope.h"
+#include "weir/sql/names/column_schemas.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/resolution.h"
@@ -97,6 +98,20 @@ Result<Prepared> bind_with_resolved_topics(const StatementContext& context, cons
   return prepared;
 }
 
+// Object::misread_column
+std::string misread_column_text(const Catalog& catalog, const Statement& statement, const Object& object, std::string column) {
+  if (object.kind == ObjectKind::kIndex) return "";
+  if (column.empty() && catalog.plans_stored_text()) column = misread_column_of(statement);
+  if (!column.empty())
+    return fmt::format("\"{}\" reads {} from another relation; run its statement with CREATE OR REPLACE, or load its file again",
+                       object.name, column);
+  for (const std::string& name : object.reads) {
+    const ObjectPtr* const read = catalog.all().find(name);
+    if (read != nullptr && !(*read)->misread_column.empty()) return (*read)->misread_column;
+  }
+  return "";
+}
+
 }  // namespace
 
 // Also adds the functions that the statement calls to what it reads.
@@ -110,12 +125,15 @@ Result<Prepared> bind_with_topics(const StatementContext& context, const Stateme
                     prepared.warning.empty() ? "" : "\n", name_of(made->kind), made->name);
   }
   FunctionCalls calls = functions.take_calls();
-  if (calls.by_signature.empty()) return prepared;
   calls.add_names_to(prepared.reads);
-  if (object_of(prepared) == nullptr) return prepared;
-  const auto object = std::make_shared<Object>(*object_of(prepared));
+  const ObjectPtr bound = object_of(prepared);
+  if (bound == nullptr) return prepared;
+  std::string misread = misread_column_text(context.catalog, statement, *bound, std::move(functions.misread_column()));
+  if (calls.by_signature.empty() && misread.empty()) return prepared;
+  const auto object = std::make_shared<Object>(*bound);
+  object->misread_column = std::move(misread);
   calls.add_names_to(object->reads);
-  object->calls = std::make_shared<const FunctionCalls>(std::move(calls));
+  if (!calls.by_signature.empty()) object->calls = std::make_shared<const FunctionCalls>(std::move(calls));
   set_prepared_object(prepared, object);
   return prepared;
 }

@@ -18,6 +18,7 @@ namespace {
 Catalog inputs_of_view(const Catalog& catalog, std::vector<std::string> open) {
   Catalog inputs;
   inputs.set_planner_version(catalog.planner_version());
+  inputs.set_plans_stored_text(true);
   while (!open.empty()) {
     const ObjectPtr* const found = catalog.all().find(open.back());
     open.pop_back();
