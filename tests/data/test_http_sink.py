@@ -131,10 +131,70 @@ class HttpSink(NodeTest):
         self.eventually(lambda: [value for _, value in self.node.sink_records("out.dead")], ['{"n":6}'])
         self.target.respond = lambda _: (308, {"Location": "/other"})
         self.insert(11, 11)
-        self.wait_for_status("failed.*redirects are not followed")
+        self.wait_for_status("retrying.*redirects are not followed")
+        self.target.respond = lambda _: (410, {})
+        self.wait_for_status("failed.*HTTP status 410")
         self.target.respond = lambda _: None
+        self.node.query("ALTER SINK out RESUME", "ALTER SINK out RESEND")
+        self.eventually(lambda: sorted(item["n"] for item in self.target.items()), list(range(1, 12)))
+        self.eventually(lambda: self.node.objects()["out"]["connector"]["warnings"], [])
+        self.assertRegex(self.node.command("topic", "describe", "out.dead"), r"retention\.ms\W+-1")
+
+    def test_service_that_rejects_everything(self):
+        """Fails if a wrong key makes dead letters of valid rows, or if the sink sends two requests for each of them."""
+        self.target.respond = lambda _: (400, {})
+        self.insert(1, 3000)
+        self.create("on_error = 'dead_letter'")
+        self.eventually(lambda: self.node.objects()["out"]["connector"]["errors"] >= 2)
+        self.assertLess(len(self.target.requests), 500)
+        self.target.respond = lambda _: None
+        self.eventually(lambda: sorted(item["n"] for item in self.target.items()), list(range(1, 3001)))
+        self.wait_for_status("running")
+        self.assertEqual(self.node.sink_records("out.dead"), [])
+
+    def test_key_expires_after_a_lost_response(self):
+        """Fails if a request that the service has stored is split, because its halves have other keys."""
+        responses = [(400, {}), (0, {})]
+        self.target.respond = lambda _: responses.pop() if responses else None
+        self.insert(1, 4)
+        self.create()
+        self.eventually(lambda: len(self.target.requests) >= 3)
+        self.insert(5, 5)
+        self.expect(range(1, 6))
+
+    def test_pending_row_is_corrected(self):
+        """Fails if a rejected row holds up other keys, passes for delivered, or is sent after its correction."""
+        self.target.respond = lambda items: (422, {}) if any(item.get("n", 0) < 0 for item in items) else None
+        self.node.query("CREATE TABLE stock (id int PRIMARY KEY, n int); INSERT INTO stock VALUES (1, -1)")
+        self.create(body="FROM stock")
+        self.wait_for_status("retrying.*rejected a row")
+        self.node.restart()
+        self.node.query("INSERT INTO stock VALUES (2, 5)")
+        self.eventually(lambda: [item["id"] for item in self.target.items()[1:]], [2])
+        self.eventually(lambda: [self.node.objects()["out"]["connector"][name] for name in ("state", "lag_records")], ["retrying", 1])
+        self.node.query("UPDATE stock SET n = 3 WHERE id = 1")
+        self.wait_for_status("running")
+        self.eventually(lambda: [(item["id"], item["n"]) for item in self.target.items()[1:]], [(2, 5), (1, 3)])
+
+    def test_repeated_rows_keep_their_keys(self):
+        """Fails if a restored sink repeats a row under a new key, or gives a new row the key of a lost one."""
+        self.create("batch_rows = 1")
+        self.insert(1, 2)
+        self.expect([1, 2])
+        self.node.query("ALTER SINK out PAUSE")
+        self.insert(3, 4)
+        backup = self.node.work / "backup"
+        self.node.command("backup", "--to", backup)
         self.node.query("ALTER SINK out RESUME")
-        self.expect([1, 2, 3, 4, 5, 7, 8, 9, 10, 11])
+        self.insert(5, 5)
+        self.expect([1, 2, 3, 4, 5])
+        self.node.stop()
+        self.node = self.start_node()
+        self.node.command("restore", backup)
+        self.node.command("recovery", "finish")
+        self.node.query("ALTER SINK out RESUME")
+        self.insert(6, 6)
+        self.expect([1, 2, 3, 4, 5, 6])
 
     def test_split_survives_a_restart(self):
         """Fails if rows that were accepted in a half are sent again in the whole, which has another key."""
@@ -193,7 +253,7 @@ class HttpSink(NodeTest):
         self.expect([1, 2, 3])
 
     def test_keyed_sink_after_a_restore(self):
-        """Fails if the service keeps a row that only the original has sent, without a warning or after the rebuild."""
+        """Fails if the service keeps a row that only the original has sent, without a choice or after the rebuild."""
         self.node.query("CREATE TABLE stock (id int PRIMARY KEY); INSERT INTO stock VALUES (1)")
         self.create(body="FROM stock")
 
@@ -216,6 +276,8 @@ class HttpSink(NodeTest):
         self.node.command("restore", backup)
         self.node.command("recovery", "finish")
         self.node.query("ALTER SINK out RESUME", "INSERT INTO stock VALUES (3)")
+        self.wait_for_status("failed.*REBUILD.*RESUME KEEP ROWS")
+        self.node.query("ALTER SINK out RESUME KEEP ROWS")
         self.eventually(keys, {1, 2, 3})
         self.eventually(warns)
         self.node.restart()

@@ -261,7 +261,7 @@ class Lake(LakeTest):
         self.wait_for_rows(4)
         done = self.node.psql("CREATE OR REPLACE SOURCE copy (n text) WITH (topic = 'events')")
         self.assertRegex(done.stderr, 'sink "other" is rebuilt, and will stop: .*from long to string')
-        self.wait_for_status(r"other\|.*failed")
+        self.wait_for_status(r"other\|.*retrying.*cannot change")
         self.create_sink("FROM copy", "if_exists = 'replace'", name="other", replaces=True)
         self.eventually(lambda: sorted(row["n"] for row in self.rows()), ["0", "1", "2", "3"])
 
@@ -291,7 +291,7 @@ class Lake(LakeTest):
         self.expect_each_event_once()
         shutil.move(self.directory / "t", self.directory / "moved")
         self.produce(1)
-        self.wait_for_status("failed.*no longer exists")
+        self.wait_for_status("retrying.*no longer exists")
         self.node.sql("DROP SINK out")
         self.url = f"file://{self.directory}/moved"
         self.expect_refusal("was written to")

@@ -32,7 +32,7 @@ class S3(MemoryStoreTest):
         self.wait_for_status("running.*InternalError")
         self.store.faults = {"PUT .*json": ["overtaken"]}
         self.produce(1)
-        self.wait_for_status("failed")
+        self.wait_for_status("retrying.*invalid JSON")
 
     def test_endpoint_path_and_encryption(self):
         """Property: each request is below the path of the endpoint, and each PUT has the encryption headers. Fails if a bucket
@@ -61,7 +61,7 @@ class S3(MemoryStoreTest):
         self.node.sql("ALTER SINK out PAUSE")
         self.store.faults = {"GET .*json": ["archived"]}
         self.node.sql("ALTER SINK out RESUME")
-        self.wait_for_status("failed.*InvalidObjectState.*restore the object")
+        self.wait_for_status("retrying.*InvalidObjectState.*restore the object")
 
     def test_failed_cleanup(self):
         """Property: a file that cannot be deleted causes a warning until a later commit deletes it. Fails if it stayed."""

@@ -52,7 +52,7 @@ class Upsert(UpsertTest):
         self.node.restart()
         self.commit("INSERT INTO t VALUES (4, 1.00, NULL), (5, 2, '2026-01-02'), (6, 6, 'infinity')")
         self.eventually(lambda: sorted(row["n"] for row in self.rows()), [3, 4, 5])
-        self.eventually(lambda: "rejected: 1" in str(self.node.objects()["out"]["connector"]["warnings"]))
+        self.wait_for_status("retrying.*rejected a row.*infinite value")
 
     def test_expired_windows(self):
         """Property: the table has only the current windows. Fails if a key could be added and deleted within one commit."""

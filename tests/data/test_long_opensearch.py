@@ -35,11 +35,16 @@ class OpenSearch(NodeTest):
         self.start_program(command, port, env=environment)
         self.url = f"http://127.0.0.1:{port}"
 
-    def documents(self, index):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        opener.open(urllib.request.Request(f"{self.url}/{index}/_refresh", method="POST")).close()
-        with opener.open(f"{self.url}/{index}/_search?size=10000") as response:
-            return {hit["_id"]: hit["_source"] for hit in json.load(response)["hits"]["hits"]}
+    def call(self, method, path, body=None):
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(f"{self.url}/{path}", data, {"Content-Type": "application/json"}, method=method)
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+            return json.load(response)
+
+    def documents(self, index, query="*"):
+        self.call("POST", f"{index}/_refresh")
+        found = self.call("POST", f"{index}/_search", {"size": 10000, "query": {"query_string": {"query": query}}})
+        return {hit["_id"]: hit["_source"] for hit in found["hits"]["hits"]}
 
     def test_index_follows_a_table(self):
         """Fails if an update, a deletion or a document that OpenSearch rejects within a successful response is lost."""
@@ -54,4 +59,25 @@ class OpenSearch(NodeTest):
         )
         expected = {"1": "hat", "2": "cap", "5001": "good"}
         self.eventually(lambda: {key: one["name"] for key, one in self.documents("products").items()}, expected)
-        self.assertEqual([key for key, _ in node.sink_records("search.dead")], ["5000"])
+        self.eventually(lambda: [node.objects()["search"]["connector"][name] for name in ("state", "lag_records")], ["retrying", 1])
+        self.call("POST", "products/_close")
+        node.query("""UPDATE products SET details = '{"size": 4.9}' WHERE id = 5000""", "DELETE FROM products WHERE id = 1")
+        self.eventually(lambda: "index_closed_exception" in node.objects()["search"]["connector"]["last_error"])
+        self.call("POST", "products/_open")
+        self.eventually(lambda: set(self.documents("products")), {"2", "5000", "5001"}, ignoring=OSError)
+        self.assertEqual(set(self.documents("products", "details.size:>4.5")), {"5000"})
+        self.check_data_stream(node)
+
+    def check_data_stream(self, node):
+        """Fails if a data stream gets no rows, or if a fraction is cut off, also after a rollover or in an integer field."""
+        self.call("PUT", "_index_template/logs", {"index_patterns": ["logs"], "data_stream": {}})
+        self.call("PUT", "narrow", {"mappings": {"properties": {"rating": {"type": "long"}}}})
+        node.query('CREATE TABLE ratings ("@timestamp" timestamptz, rating float8)')
+        for name in ("logs", "narrow"):
+            node.query(f"CREATE SINK {name} FROM ratings WITH (connector = 'http', url = '{self.url}/{name}/_bulk', format = 'bulk')")
+        for count, rating in enumerate((5, 4.9, 5, 4.9), 1):
+            node.query(f"INSERT INTO ratings VALUES (now(), {rating})")
+            self.eventually(lambda: len(self.documents("logs", "rating:>4.5")), count, ignoring=OSError)
+            if count == 2:
+                self.call("POST", "logs/_rollover")
+        self.eventually(lambda: "cut off the fraction of 4.9" in (node.objects()["narrow"]["connector"]["last_error"] or ""))

@@ -153,7 +153,7 @@ class SinkTest(PostgresSinkTest):
             ("WITH (connector = 'postgres')", '"url" is required'),
             (self.options("tabel = 'x'"), '"table"'),
             (self.options("topic = 'x'"), 'unrecognized parameter "topic"'),
-            (self.options("on_error = 'skip'"), "expected dead_letter or stop"),
+            (self.options("on_error = 'skip'"), "expected retry, dead_letter or stop"),
             (self.options("commit_interval = 'soon'"), "expected an interval"),
             (self.options("password = 'incorrect'"), "must be a reference"),
             (self.options(f"password = '${{file:{node.work}/wrong:password}}'", "etl"), "password authentication failed"),
@@ -183,20 +183,21 @@ class SinkTest(PostgresSinkTest):
         notes = {5000: "too long", 5001: "a\0"}
         node.produce_lines("events", (json.dumps({"id": id, "note": notes.get(id, "ok")}) for id in range(5002)))
         node.query("CREATE SOURCE events (id int, note text) WITH (topic = 'events')")
-        node.query(f"CREATE SINK lenient FROM events {self.options()}")
+        lenient = self.options("on_error = 'dead_letter'")
+        node.query(f"CREATE SINK lenient FROM events {lenient}")
         strict = "SINK strict AS SELECT * FROM events WHERE id < 5001 "
         node.query(f"CREATE {strict}" + self.options("on_error = 'stop'"))
         self.wait_for_rows("lenient", ["4999|4999"], "count(*), count(DISTINCT id)")
+        self.eventually(lambda: node.objects()["lenient"]["dead_letters"], 3)
         letters = node.command("consume", "lenient.dead", "--json")
         self.assertEqual([json.loads(json.loads(line)["value"])["id"] for line in letters.splitlines()], [1313, 5000, 5001])
         self.assertIn("lucky", letters)
-        self.eventually(lambda: node.objects()["lenient"]["dead_letters"], 3)
 
         self.assertIn("lucky", self.wait_for_state(node, "strict", "failed")["last_error"])
         self.target("ALTER TABLE strict DROP CONSTRAINT lucky")
         node.query("ALTER SINK strict RESUME")
         self.eventually(lambda: "too long" in (self.status(node, "strict")["last_error"] or ""), True)
-        node.query(f"CREATE OR REPLACE {strict}{self.options()}")
+        node.query(f"CREATE OR REPLACE {strict}{lenient}")
         self.wait_for_rows("strict", ["5000|5000"], "count(*), count(DISTINCT id)")
 
     def test_rebuild(self):
@@ -290,7 +291,7 @@ class SinkTest(PostgresSinkTest):
         node.query(
             "CREATE TABLE t (id int PRIMARY KEY, mood text, code text, price numeric, extra jsonb)",
             f"CREATE SINK keyed FROM t {self.options()}",
-            f"CREATE SINK keyless AS SELECT mood, code, price, extra FROM t {self.options()}",
+            "CREATE SINK keyless AS SELECT mood, code, price, extra FROM t " + self.options("on_error = 'dead_letter'"),
             "INSERT INTO t VALUES (1, 'good', 'a', 1.26, '[1]'), (2, 'good', 'a', 1.31, '[1]'), (3, 'bad', 'b', 2, NULL)",
             "INSERT INTO t VALUES (4, 'unknown', 'c', 0, NULL), (5, 'bad', 'too long', 0, NULL)",
         )
@@ -303,11 +304,10 @@ class SinkTest(PostgresSinkTest):
         self.target("ALTER TABLE keyed DROP COLUMN price", "DROP TABLE keyless")
         node.query("UPDATE t SET price = 7")
         for sink in ("keyed", "keyless"):
-            self.assertIn("does not exist", self.wait_for_state(node, sink, "failed")["last_error"])
+            self.eventually(lambda sink=sink: "exist" in (self.status(node, sink)["last_error"] or ""))
         self.target("ALTER TABLE keyed ADD COLUMN price numeric")
-        node.query("ALTER SINK keyed RESUME", "ALTER SINK keyless RESUME")
         self.wait_for_rows("keyed", ["7"], "price")
-        self.assertIn("no longer exists", self.wait_for_state(node, "keyless", "failed")["last_error"])
+        self.eventually(lambda: "no longer exists" in self.wait_for_state(node, "keyless", "retrying")["last_error"])
 
     def test_replaced_view(self):
         """Property: the table follows a view that is replaced. Fails if it keeps the rows or columns of the old query."""

@@ -38,7 +38,10 @@ class TargetTest(PostgresSinkTest):
         return self.target(self.query.format(f"FROM generate_series(1, {MANY}) n, (SELECT {step} AS step) state"))
 
     def rejected(self, count):
-        """The keys of the dead letters."""
+        """The keys of the rows that are pending, which become dead letters on request."""
+        self.eventually(lambda: [self.status(self.node, "s")[name] for name in ("state", "lag_records")], ["retrying", count])
+        self.node.query(self.node.objects()["s"]["sql"].replace("CREATE", "CREATE OR REPLACE", 1)[:-1] + ", on_error = 'dead_letter')")
+        self.node.query("ALTER SINK s RESEND")
         self.eventually(lambda: self.node.objects()["s"].get("dead_letters"), count)
         return [int(key) for key, _ in self.node.sink_records("s.dead")]
 

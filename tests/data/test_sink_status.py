@@ -35,11 +35,12 @@ class SinkStatus(NodeTest):
         sink. Fails if one omits a value, or calls a sink that retries stopped."""
         node, port = self.start_node(), free_ports(1)
         lake = f"connector = 'lake', url = 'file://{node.work.resolve()}/lake', commit_interval = '10 ms'"
+        lake += ", on_error = 'dead_letter'"
         node.query("CREATE TABLE t (at time)", unreachable_sink(port), f"CREATE SINK up FROM t WITH ({lake})")
         node.query("INSERT INTO t VALUES ('01:00'), ('02:00'), ('24:00')")  # Iceberg cannot store the last
         expected = [
-            rf"down\|sink\|postgres\|retrying\|\d*\|\|3\|0\|0\|[^|]*{port}[^|]*\|20[^|]+",
-            r"up\|sink\|lake\|running\|0\|\|0\|2\|1\|\|",
+            rf"down\|sink\|postgres\|retrying\|\d*\|\|3\|0\|0\|[^|]*{port}[^|]*\|20[^|]+\|20[^|]+",
+            r"up\|sink\|lake\|running\|0\|\|0\|2\|1\|[^|]*24:00[^|]*\|20[^|]+\|",
         ]
         self.eventually(lambda: re.sub("\n".join(expected), "", "\n".join(node.query("SHOW CONNECTORS"))), "")
         warnings = node.psql("SHOW SINKS").stderr
@@ -59,7 +60,7 @@ class SinkStatus(NodeTest):
             "connector_up": "0 1",
             "connector_lag_records": "3 0",
             "connector_records_total": "0 2",
-            "connector_errors_total": r"[1-9]\d* 0",
+            "connector_errors_total": r"[1-9]\d* 1",
             "dead_letters_total": "0 1",
         }.items():
             found = [re.search(rf'^weir_{family}\{{.*"{name}".*}} (.*)', metrics, re.MULTILINE)[1] for name in ("down", "up")]
@@ -98,5 +99,5 @@ class SinkStatus(NodeTest):
         rebuilt = call("alice", "/sql", "CREATE OR REPLACE TABLE t (n int, note text)")
         self.assertIn("is rebuilt, and may delete", rebuilt)
         self.assertNotIn(f":{port}", rebuilt)
-        server.command("acl", "allow", "alice", "read", "topic", "down.dead")
+        server.command("acl", "allow", "alice", "alter", "topic", "down")
         self.eventually(lambda: f":{port}" in call("alice", "/sql", "SHOW CONNECTORS"), True)

@@ -213,11 +213,14 @@ class Verdict:
     def resume_stopped_sinks(self):
         """As the manual says. A sink that can continue exactly must not need it."""
 
-        def is_decided():
-            connector = self.weir.live().objects()["balances"]["connector"]
-            is_listed = any(one["effect"] == "stopped" for one in self.effects("balances"))
-            return connector["state"] == "running" or (connector["state"] == "failed" and is_listed)
+        def is_stopped(name):
+            return any(one["effect"] == "stopped" for one in self.effects(name))
 
-        retry(is_decided, what="the keyed sink to compare its target")
-        if any(one["effect"] == "stopped" for one in self.effects("balances")):
-            self.weir.live().query("ALTER SINK balances RESUME")
+        def is_decided(name):
+            state = self.weir.live().objects()[name]["connector"]["state"]
+            return state == "running" or (state == "failed" and is_stopped(name))
+
+        for name in ("balances", "service"):
+            retry(lambda name=name: is_decided(name), what=f"sink {name} to compare its target")
+            if is_stopped(name):
+                self.weir.live().query(f"ALTER SINK {name} RESUME KEEP ROWS")

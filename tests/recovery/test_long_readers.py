@@ -93,7 +93,7 @@ class ReadersTest(drill.Drill):
         drill.stop_all(primary, signal.SIGKILL)
         run(standby, "mirror", "promote", "primary", "--force")
         retry(lambda: [one["object"] for one in recoveries(standby)[-1]["effects"] if one["effect"] == "stopped"], names)
-        standby.live().query(*(f"ALTER SINK {name} RESUME" for name in names))
+        standby.live().query(*(f"ALTER SINK {name} RESUME KEEP ROWS" for name in names))
         produce(standby, 100, 105)
         retry(counts, [25] * 6)
 

@@ -29,12 +29,19 @@ bool is_transient(const Error& error) {
   }
 }
 
-runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
-  constexpr int kFailuresMax = 16;  // the delay has long reached its maximum
-  if (stop.stop_requested()) co_return false;
-  std::string message = error.message().empty() ? error.describe() : error.message();
-  // The status has one line, but a server's detail and hint have their own.
+std::string on_one_line(std::string message) {
   for (size_t end = message.find('\n'); end != std::string::npos; end = message.find('\n')) message.replace(end, 1, "; ");
+  return message;
+}
+
+Duration Retry::delay_after(int failures, runtime::Random& random) {
+  constexpr int kFailuresMax = 16;  // the delay has long reached its maximum
+  return std::min(rpc::jittered(rpc::Backoff{kDelayMin, kDelayMax}.after(std::min(failures, kFailuresMax)), random), kDelayMax);
+}
+
+runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
+  if (stop.stop_requested()) co_return false;
+  const std::string message = on_one_line(error.message().empty() ? error.describe() : error.message());
   const bool is_repeated = failures_ > 0 && message == status_.last_error;
   status_.last_error = message;
   status_.last_error_ms = env_.clock.wall_ms();
@@ -47,8 +54,7 @@ runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {
   }
   status_.state = State::kRetrying;
   if (!is_repeated) env_.log.warning("{} is retrying: {}", subject_, message);
-  failures_ = std::min(failures_ + 1, kFailuresMax);
-  const Duration delay = std::min(rpc::jittered(rpc::Backoff{kDelayMin, kDelayMax}.after(failures_), env_.random), kDelayMax);
+  const Duration delay = delay_after(++failures_, env_.random);
   const Result<void> slept = co_await runtime::sleep_until(env_.executor, env_.executor.now() + delay, stop);
   co_return slept.has_value();
 }

@@ -24,10 +24,15 @@ namespace weir::connect {
 // connector returns kUnavailable for whatever else should be retried.
 bool is_transient(const Error& error);
 
+// The status has one line, but a server's detail and hint have their own.
+std::string on_one_line(std::string message);
+
 class Retry {
  public:
   static constexpr Duration kDelayMin = 1s;
   static constexpr Duration kDelayMax = 60s;
+
+  static Duration delay_after(int failures, runtime::Random& random);
 
   // `subject` is for the log: source "shop". `env` and `status` outlive this object.
   Retry(runtime::Environment& env, Status& status, std::string subject)

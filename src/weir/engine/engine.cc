@@ -38,7 +38,7 @@ constexpr Duration kReplacementCheck = 200ms;
 
 void redact(alert::Firing& firing, const VisibleObjects& visible) {
   if (firing.kind == alert::Firing::Kind::kTest) return;  // only its sender sees it
-  if (!visible.own.contains(firing.alert) && !visible.alterable_alerts.contains(firing.alert)) alert::redact_secrets(firing);
+  if (!visible.own.contains(firing.alert) && !visible.alterable.contains(firing.alert)) alert::redact_secrets(firing);
 }
 
 bool was_target_altered(const PreparedQueries& queries, const sql::Catalog& catalog) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "weir/connect/http_sink/index_mapping.h"
 #include "weir/connect/sink/sink_factory.h"
 #include "weir/http/message.h"
 
@@ -25,18 +26,20 @@ struct RequestItem {
 // The first item of a changing sink that starts over.
 inline constexpr std::string_view kTruncateItem = R"({"_op":"truncate"})";
 
-// Encodes one copy of a row. `id` identifies it if the sink has no key.
-std::string request_item(RequestFormat format, const SinkRows& sink, const columnar::Batch& rows, uint32_t row,
-                         std::string_view id);
+// Encodes one copy of a row for kJson and kNdjson.
+std::string request_item(const SinkRows& sink, const columnar::Batch& rows, uint32_t row);
+// The same for kBulk. Without a key, the document's ID is `place`, and with `has_checksum` that of the row. Errors: kUnavailable
+// if `forms` forbids a value.
+Result<std::string> bulk_request_item(const SinkRows& sink, std::span<const NumberForm> forms, const columnar::Batch& rows,
+                                      uint32_t row, std::string_view place, bool has_checksum);
 std::string request_body(RequestFormat format, std::span<const RequestItem> items);
 const char* content_type_of(RequestFormat format);
 
-// Errors: kUnavailable if the request should be repeated; kInvalidRecord if the server has rejected at least one of its items;
-// otherwise kInvalidConfig.
+// Errors: kInvalidRecord if the server may have rejected one of the items; kObjectNotInPrerequisiteState if it is gone; otherwise
+// kUnavailable.
 Result<void> check_response_status(const http::Response& response);
 
-// Returns the rejected items of a bulk request that had `count` items. Errors: kUnavailable if an item should be repeated;
-// kInvalidConfig.
+// Returns the rejected items of a bulk request that had `count` items. Errors: kUnavailable if it should be repeated.
 Result<std::map<size_t, Error>> rejected_bulk_items(std::string_view body, size_t count);
 
 }  // namespace weir::connect

@@ -61,12 +61,6 @@ Result<LakeWriteOptions> read_lake_write_options(Options& options, const SinkRow
   return result;
 }
 
-// Credentials that have worked may have been rotated since. The next open() reads them again, and fails if they are still denied.
-Result<void> retrying_denied_access(Result<void> result) {
-  if (result || result.error().code() != ErrorCode::kPermissionDenied) return result;
-  return fail(ErrorCode::kUnavailable, result.error().message());
-}
-
 std::string join_lake_warnings(std::vector<std::string> warnings) {
   std::erase(warnings, "");
   return fmt::format("{}", fmt::join(warnings, "; "));
@@ -110,15 +104,12 @@ class LakeSink final : public SinkConnector {
     co_return SinkTarget{progress_, is_new && has_rows() && (deletes_existing_rows() || is_changelog())};
   }
 
-  Task<Result<void>> begin(SinkCommit commit, runtime::StopToken) override {
-    Result<void> begun = co_await begin_commit(std::move(commit));
-    co_return retrying_denied_access(std::move(begun));
-  }
+  Task<Result<void>> begin(SinkCommit commit, runtime::StopToken) override { return begin_commit(std::move(commit)); }
 
   Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) override {
     std::vector<RejectedRow> rejected;
-    Result<void> written = co_await write_rows(without_unrepresentable(*rows, rejected), std::move(stop));
-    WEIR_CO_CHECK(retrying_denied_access(std::move(written)));
+    columnar::Batch kept = without_unrepresentable(*rows, rejected);
+    WEIR_CO_CHECK(co_await write_rows(std::move(kept), std::move(stop)));
     co_return rejected;
   }
 
@@ -128,7 +119,7 @@ class LakeSink final : public SinkConnector {
     Result<void> committed = co_await table_->commit(commit_properties_, summary);
     is_new_ = false;
     compaction_delay_ = std::max(compaction_delay_ - 1, 0);
-    co_return retrying_denied_access(std::move(committed));
+    co_return committed;
   }
 
   bool needs_maintenance() const override { return write_.compacts && !is_new_ && compaction_delay_ == 0; }

@@ -139,7 +139,7 @@ std::unexpected<Error> PostgresSink::failure(const Error& error) const {
   if (state == code_of(SqlState::kCardinalityViolation)) {
     return fail(SqlState::kCardinalityViolation,
                 fmt::format("table {} treats two of the sink's keys as equal, for example because it rounds them; give its key "
-                            "columns the sink's types, and run ALTER SINK ... RESUME",
+                            "columns the sink's types",
                             table_.name.text()));
   }
   const Error named = error.within(fmt::format("cannot write to table {}", table_.name.text()));
@@ -201,7 +201,7 @@ Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
   WEIR_CO_TRY(const QueryResult found, co_await run(std::move(sql)));
   if (purpose == Purpose::kContinue && found.text(0, 5) == "t") {
     co_return fail(
-        SqlState::kUndefinedTable,
+        SqlState::kObjectNotInPrerequisiteState,
         fmt::format("table {} was replaced by another table. Drop the sink and create it again; or, if the new table has "
                     "all rows, run UPDATE {} SET relation = {} WHERE {}, and then ALTER SINK ... RESUME",
                     table_.name.text(), progress, relation, own_row));

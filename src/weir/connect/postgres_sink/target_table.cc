@@ -239,9 +239,8 @@ Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows
   for (const columnar::Field& field : rows.schema->fields) {
     const TargetColumn* const column = table.find(field.name);
     if (column == nullptr) {
-      return fail(SqlState::kUndefinedColumn,
-                  fmt::format("column \"{}\" of table {} does not exist; add it with type {}, and run ALTER SINK ... RESUME",
-                              field.name, table.name.text(), target_type_name(field.type)));
+      return fail(SqlState::kUndefinedColumn, fmt::format("column \"{}\" of table {} does not exist; add it with type {}",
+                                                          field.name, table.name.text(), target_type_name(field.type)));
     }
     if (can_store_type(*column, field.type) || (will_widen && is_widened(*column, field.type))) continue;
     std::string remedy = "change the column";

@@ -1,7 +1,9 @@
 #include "weir/connect/sink/commit_outbox.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <cstring>
+#include <type_traits>
 #include <utility>
 
 #include <fmt/core.h>
@@ -22,10 +24,30 @@ constexpr size_t kOutboxChunkBytes = 1 << 20;
 constexpr int64_t kOutboxStateBytes = 4096;
 // The offsets of a sink that can resume and has read nothing. Empty offsets would make its successor start over.
 constexpr char kNoSourceOffsets[] = "none";
+// The chunks of a retry have numbers from here, because those of the waiting rows may exist already.
+constexpr uint64_t kFirstRetryChunk = uint64_t{1} << 63;
 
 }  // namespace
 
 CommitOutbox::CommitOutbox(SinkRows rows, CommitPolicy policy) : rows_(std::move(rows)), policy_(policy) {}
+
+std::vector<streams::Table*> CommitOutbox::spillable_tables() {
+  return {&chunks_, &even_.table(), &odd_.table(), &pending_.table(), &dead_letters_.table()};
+}
+
+std::vector<streams::Table*> CommitOutbox::tables() {
+  return {&chunks_, &even_.table(), &odd_.table(), &metadata_, &pending_.table(), &dead_letters_.table(), &rejected_.table()};
+}
+
+size_t CommitOutbox::bytes() const {
+  return chunks_.bytes() + even_.table().bytes() + odd_.table().bytes() + pending_.table().bytes() +
+         dead_letters_.table().bytes();
+}
+
+uint64_t CommitOutbox::spilled_bytes() const {
+  return chunks_.spilled_bytes() + even_.table().spilled_bytes() + odd_.table().spilled_bytes() +
+         pending_.table().spilled_bytes() + dead_letters_.table().spilled_bytes();
+}
 
 void CommitOutbox::set_limits(size_t step_bytes, uint64_t commit_bytes) {
   step_bytes_ = step_bytes;
@@ -44,10 +66,16 @@ void CommitOutbox::store_metadata() {
   store("base offsets", base_offsets_);
   store("offsets", offsets_);
   store("held offsets", held_offsets_);
+  store("series", series_);
+  rejected_.store();
 }
 
 void CommitOutbox::on_restored() {
-  if (const auto stored = metadata_.find("state")) std::memcpy(&state_, stored->data(), std::min(stored->size(), sizeof state_));
+  static_assert(std::is_trivially_copyable_v<State>);
+  if (const auto stored = metadata_.find("state"))
+    std::memcpy(static_cast<void*>(&state_), stored->data(), std::min(stored->size(), sizeof state_));
+  rejected_.on_restored();
+  series_ = metadata_.find("series").value_or("");
   previous_id_ = metadata_.find("previous id").value_or("");
   sealed_id_ = metadata_.find("sealed id").value_or("");
   sealed_offsets_ = metadata_.find("sealed offsets").value_or("");
@@ -66,10 +94,10 @@ void CommitOutbox::set_offsets(std::string offsets) {
   has_new_metadata_ = true;
 }
 
-size_t CommitOutbox::add_chunk(const columnar::Batch& batch) {
+size_t CommitOutbox::add_chunk(const columnar::Batch& batch, uint64_t number) {
   std::string bytes;
   append_batch(bytes, batch);
-  chunks_.put(streams::big_endian(state_.next_chunk++), bytes);
+  chunks_.put(streams::big_endian(number), bytes);
   return bytes.size();
 }
 
@@ -83,7 +111,7 @@ void CommitOutbox::add(const columnar::Batch& delta, columnar::TimestampUs now) 
     return;
   }
   const auto append = [this](const columnar::Batch& batch) {
-    state_.waiting_bytes += static_cast<int64_t>(add_chunk(batch));
+    state_.waiting_bytes += static_cast<int64_t>(add_chunk(batch, state_.next_chunk++));
     state_.waiting_rows += batch.rows;
   };
   if (delta.weights.empty()) return append(delta);
@@ -108,8 +136,18 @@ void CommitOutbox::end_state() {
   has_new_metadata_ = true;
 }
 
+bool CommitOutbox::is_idle() const {
+  return !nonce_.empty() && sealed_id_.empty() && state_.is_closed == 0 && state_.unsettled_chunks.count == 0;
+}
+
+// A flush sends the waiting rows first, because the target may reject some of them too.
+bool CommitOutbox::is_retry_due() const {
+  if (!is_idle() || (is_flush_due_ && state_.waiting_rows > 0)) return false;
+  return is_retry_due_ || is_last_retry_due_ || resend_us_ > state_.resent_us;
+}
+
 bool CommitOutbox::is_due(columnar::TimestampUs now) const {
-  if (nonce_.empty() || !sealed_id_.empty() || state_.is_closed != 0 || waits_for_catch_up()) return false;
+  if (!is_idle() || waits_for_catch_up()) return false;
   // The first commit takes over the target from an earlier writer, so it is made even without rows.
   if (is_new() && has_caught_up_) return true;
   if (state_.waiting_rows == 0) return false;
@@ -120,7 +158,8 @@ bool CommitOutbox::is_due(columnar::TimestampUs now) const {
 
 bool CommitOutbox::needs_epoch(columnar::TimestampUs now) const {
   const bool can_seal = state_.is_closed != 0 && !nonce_.empty();
-  return has_new_metadata_ || can_seal || state_.first_chunk < state_.unsent_chunk || is_due(now);
+  return has_new_metadata_ || can_seal || state_.first_chunk < state_.unsent_chunk || state_.unsettled_chunks.count > 0 ||
+         is_retry_due() || is_due(now);
 }
 
 void CommitOutbox::close_commit() {
@@ -135,26 +174,97 @@ void CommitOutbox::close_commit() {
   if (std::exchange(is_flush_due_, false)) flush_number_ = state_.number + 1;
 }
 
+void CommitOutbox::close_retry(columnar::TimestampUs now) {
+  const bool resends = resend_us_ > state_.resent_us;
+  const bool is_flush = std::exchange(is_last_retry_due_, false);
+  is_retry_due_ = false;
+  state_.resent_us = std::max(state_.resent_us, resend_us_);
+  has_new_metadata_ = true;
+  if (pending_.size() == 0 && (!resends || dead_letters_.size() == 0)) return;
+  state_.is_closed = state_.is_retry = 1;
+  state_.retries_dead_letters = resends ? 1 : 0;
+  state_.blames_rows = resends || is_flush || blames_pending_rows() ? 1 : 0;
+  state_.retry_chunks = 0;
+  state_.commit_since = pending_since().value_or(now);
+  if (is_flush) flush_number_ = state_.number + 1;
+}
+
+bool CommitOutbox::has_rows_to_seal() const {
+  if (state_.is_retry == 0) return closed_changes().table().size() > 0;
+  return pending_.size() > 0 || (state_.retries_dead_letters != 0 && dead_letters_.size() > 0);
+}
+
+void CommitOutbox::move_rows_to_chunk() {
+  const size_t bytes_max = std::min(kOutboxChunkBytes, step_bytes_);
+  const bool is_retry = state_.is_retry != 0;
+  RejectedRows& retried = state_.retries_dead_letters != 0 && dead_letters_.size() > 0 ? dead_letters_ : pending_;
+  const columnar::Batch batch =
+      is_retry ? retried.take(bytes_max) : dead_letters_.net(pending_.net(closed_changes().take(bytes_max)));
+  ++progress_;
+  if (batch.rows == 0) {
+    moved_bytes_ += kOutboxChunkBytes;
+    return;
+  }
+  const size_t bytes = add_chunk(batch, is_retry ? kFirstRetryChunk + state_.retry_chunks++ : state_.next_chunk++);
+  // The erased changes occupy memory until the epoch is stored.
+  moved_bytes_ += 2 * (bytes + batch.rows * streams::kMapEntryBytes);
+  state_.commit_rows += batch.rows;
+}
+
 void CommitOutbox::seal_commit(uint64_t epoch) {
-  WEIR_ASSERT(!nonce_.empty() && has_base() && closed_changes().table().size() == 0, state_.number);
+  WEIR_ASSERT(!nonce_.empty() && has_base() && !has_rows_to_seal() && rejected_.ranges().empty(), state_.number);
   WEIR_ASSERT(sealed_id_.empty() && state_.unsent_chunk == state_.open_chunk, state_.unsent_chunk, state_.open_chunk);
   state_.is_closed = 0;
-  state_.open_chunk = state_.next_chunk;
+  state_.first_number = 0;
+  if (state_.is_retry == 0) state_.open_chunk = state_.next_chunk;
+  if (state_.is_retry == 0 && rows_.is_append_only && numbers_rows_) {
+    if (series_.empty()) series_ = nonce_;
+    state_.first_number = state_.numbered_rows + 1;
+    state_.numbered_rows += state_.commit_rows;
+  }
   sealed_id_ = fmt::format("{}-{}", nonce_, ++state_.number);
   unsynced_epoch_ = epoch;
 }
 
+void CommitOutbox::settle_chunk() {
+  const uint64_t number = state_.unsettled_chunks.first++;
+  --state_.unsettled_chunks.count;
+  std::string buffer;
+  const std::optional<std::string_view> chunk = chunks_.peek(streams::big_endian(number), buffer);
+  WEIR_ASSERT(chunk.has_value(), number);
+  moved_bytes_ += 2 * chunk->size();
+  const columnar::Batch batch = read_batch(*chunk, rows_.schema);
+  RejectedRows& kept = state_.has_dead_letters != 0 ? dead_letters_ : pending_;
+  for (uint32_t row = 0; row < batch.rows; ++row) {
+    const int64_t weight = batch.weight(row);
+    const auto copies = static_cast<uint64_t>(std::abs(weight));
+    const auto rejected = static_cast<int64_t>(rejected_.count({state_.settled_rows, copies}));
+    state_.settled_rows += copies;
+    // An earlier state of this commit may have had the row.
+    if (rejected == 0 && rows_.has_states && (rows_.key || weight < 0)) kept.net(batch, row, weight);
+    if (rejected == 0) continue;
+    if (state_.has_dead_letters != 0) {
+      ++state_.dead_letters;
+      if (dead_letters_.size() >= kKeptDeadLettersMax) continue;
+      ++state_.kept_dead_letters;
+    }
+    kept.add(batch, row, weight < 0 ? -rejected : rejected, state_.rejected_rows++);
+  }
+  if (number >= kFirstRetryChunk) chunks_.erase(streams::big_endian(number));
+  if (state_.unsettled_chunks.count == 0) rejected_.assign({});
+  ++progress_;
+}
+
 bool CommitOutbox::finish_step(uint64_t epoch, columnar::TimestampUs now) {
+  if (is_retry_due()) close_retry(now);
   if (is_due(now)) close_commit();
   const bool has_room = moved_bytes_ < step_bytes_;
   const bool is_closed = state_.is_closed != 0;
-  if (is_closed && has_room && closed_changes().table().size() > 0) {
-    const columnar::Batch batch = closed_changes().take(std::min(kOutboxChunkBytes, step_bytes_));
-    // The erased changes occupy memory until the epoch is stored.
-    moved_bytes_ += batch.rows == 0 ? kOutboxChunkBytes : 2 * (add_chunk(batch) + batch.rows * streams::kMapEntryBytes);
-    state_.commit_rows += batch.rows;
-    ++progress_;
-  } else if (is_closed && closed_changes().table().size() == 0 && !nonce_.empty()) {
+  if (has_room && state_.unsettled_chunks.count > 0) {
+    settle_chunk();
+  } else if (is_closed && has_room && has_rows_to_seal()) {
+    move_rows_to_chunk();
+  } else if (is_closed && !has_rows_to_seal() && !nonce_.empty()) {
     seal_commit(epoch);
   } else if (has_room && state_.first_chunk < state_.unsent_chunk) {
     WEIR_ASSERT(state_.unsent_chunk <= state_.open_chunk, state_.unsent_chunk, state_.open_chunk);
@@ -164,6 +274,10 @@ bool CommitOutbox::finish_step(uint64_t epoch, columnar::TimestampUs now) {
     moved_bytes_ += chunks_.bytes() - std::min(before, chunks_.bytes());
   } else {
     moved_bytes_ = 0;
+    if (state_.has_pending_rows != 0 && pending_.size() == 0 && state_.is_retry == 0 && state_.unsettled_chunks.count == 0) {
+      state_.has_pending_rows = 0;
+      has_new_metadata_ = true;
+    }
     if (std::exchange(is_rebased_, false)) unsynced_epoch_ = epoch;
     store_metadata();
     return false;
@@ -184,17 +298,31 @@ bool CommitOutbox::is_backlogged() const {
 }
 
 uint64_t CommitOutbox::unsent_rows() const {
-  return state_.commit_rows + (rows_.is_append_only ? state_.waiting_rows : even_.table().size() + odd_.table().size());
+  const uint64_t waiting = rows_.is_append_only ? state_.waiting_rows : even_.table().size() + odd_.table().size();
+  const uint64_t unsettled = state_.unsettled_chunks.count == 0 || state_.has_dead_letters != 0
+                                 ? 0
+                                 : rejected_.count({state_.settled_rows, UINT64_MAX - state_.settled_rows});
+  return state_.commit_rows + waiting + unsettled + pending_.size();
+}
+
+std::optional<columnar::TimestampUs> CommitOutbox::pending_since() const {
+  return state_.has_pending_rows != 0 ? std::optional(state_.pending_since) : std::nullopt;
 }
 
 std::optional<columnar::TimestampUs> CommitOutbox::unsent_since() const {
   if (unsent_rows() == 0) return std::nullopt;
-  return state_.commit_rows > 0 ? state_.commit_since : state_.waiting_since;
+  return pending_since().value_or(state_.commit_rows > 0 ? state_.commit_since : state_.waiting_since);
 }
 
 void CommitOutbox::request_flush() {
   is_flush_due_ = state_.waiting_rows > 0 && !waits_for_catch_up();
   flush_number_ = state_.is_closed != 0 || !sealed_id_.empty() ? state_.number + state_.is_closed : 0;
+  is_last_retry_due_ = true;
+}
+
+bool CommitOutbox::is_flushed() const {
+  return (!is_flush_due_ || state_.waiting_rows == 0) && state_.acknowledged_number >= flush_number_ &&
+         state_.unsettled_chunks.count == 0 && (!is_last_retry_due_ || pending_.size() == 0);
 }
 
 Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
@@ -249,12 +377,13 @@ void CommitOutbox::follow_offsets(FunctionRef<std::string(const std::string&)> f
 void CommitOutbox::take_over(const SinkTarget& target, std::optional<std::string> offsets) {
   WEIR_ASSERT(nonce_.empty() && !unsynced_epoch_, state_.number);
   if (offsets) {
-    WEIR_ASSERT(rows_.can_resume && held_offsets_.empty(), state_.number);
+    WEIR_ASSERT(rows_.can_resume && held_offsets_.empty() && !has_rejected_rows(), state_.number);
     sealed_id_.clear();
+    rejected_.assign({});
     state_.is_closed = state_.commit_rows = state_.waiting_rows = 0;
     state_.waiting_bytes = 0;
     state_.unsent_chunk = state_.open_chunk = state_.next_chunk;
-    offsets_ = std::move(*offsets);
+    sealed_offsets_ = offsets_ = std::move(*offsets);
   } else {
     state_.keeps_other_rows = 1;
   }
@@ -270,21 +399,31 @@ std::optional<SinkCommit> CommitOutbox::ready() const {
   if (sealed_id_.empty() || unsynced_epoch_ || is_rebased_) return std::nullopt;
   return SinkCommit{.previous_id = previous_id_,
                     .progress = {.id = sealed_id_, .number = state_.number, .offsets = sealed_offsets_},
-                    .starts_over = is_new() && state_.starts_over != 0};
+                    .starts_over = is_new() && state_.starts_over != 0,
+                    .series = state_.first_number == 0 ? "" : series_,
+                    .first_number = state_.first_number,
+                    .is_retry = state_.is_retry != 0,
+                    .blames_rows = state_.is_retry != 0 && state_.blames_rows != 0};
+}
+
+PositionRange CommitOutbox::sealed_chunks() const {
+  if (state_.is_retry != 0) return {kFirstRetryChunk, state_.retry_chunks};
+  return {state_.unsent_chunk, state_.open_chunk - state_.unsent_chunk};
 }
 
 columnar::Batch CommitOutbox::read(uint64_t& position) {
   WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_ && !is_rebased_, state_.number);
-  // A retry that fails at the same rows is not progress.
-  if (state_.unsent_chunk + position > furthest_chunk_) {
+  const PositionRange sealed = sealed_chunks();
+  // An attempt that fails at the same rows is not progress.
+  if (state_.is_retry == 0 && state_.unsent_chunk + position > furthest_chunk_) {
     furthest_chunk_ = state_.unsent_chunk + position;
     ++progress_;
   }
   columnar::BatchBuilder merged(rows_.schema);
   std::string buffer;
-  for (size_t bytes = 0; state_.unsent_chunk + position < state_.open_chunk && bytes < kOutboxChunkBytes; ++position) {
-    const std::optional<std::string_view> chunk = chunks_.peek(streams::big_endian(state_.unsent_chunk + position), buffer);
-    WEIR_ASSERT(chunk.has_value(), state_.unsent_chunk, position);
+  for (size_t bytes = 0; position < sealed.count && bytes < kOutboxChunkBytes; ++position) {
+    const std::optional<std::string_view> chunk = chunks_.peek(streams::big_endian(sealed.first + position), buffer);
+    WEIR_ASSERT(chunk.has_value(), sealed.first, position);
     columnar::Batch batch = read_batch(*chunk, rows_.schema);
     const bool is_large = batch.rows > columnar::kBatchRowsMax / 2 || chunk->size() >= kOutboxChunkBytes;
     if (merged.rows() > 0 && (is_large || merged.rows() + batch.rows > columnar::kBatchRowsMax)) break;
@@ -298,24 +437,45 @@ columnar::Batch CommitOutbox::read(uint64_t& position) {
   return merged.finish();
 }
 
-void CommitOutbox::set_split(SplitRequest split) {
+void CommitOutbox::set_partial(const PartialCommit& partial, bool has_dead_letters) {
   WEIR_ASSERT(!sealed_id_.empty(), state_.number);
-  if (split.first == state_.split.first && split.count == state_.split.count) return;
-  state_.split = split;
+  const uint64_t flag = has_dead_letters && !partial.rejected.empty() ? 1 : 0;
+  if (!rejected_.assign(partial.rejected) && partial.split == state_.split && flag == state_.has_dead_letters) return;
+  state_.split = partial.split;
+  state_.has_dead_letters = flag;
   is_rebased_ = has_new_metadata_ = true;
+}
+
+void CommitOutbox::on_refused() {
+  state_.refusal_mark = state_.acceptances.mark();
+  has_new_metadata_ = true;
+}
+
+void CommitOutbox::on_accepted() {
+  state_.acceptances.on_accepted();
+  has_new_metadata_ = true;
 }
 
 void CommitOutbox::acknowledge() {
   WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_, state_.number);
+  const uint64_t rejected = rejected_.count({0, UINT64_MAX});
+  if (rejected > 0 || state_.is_retry != 0) {
+    state_.unsettled_chunks = sealed_chunks();
+    state_.settled_rows = 0;
+  }
+  if (rejected > 0 && state_.has_dead_letters == 0 && std::exchange(state_.has_pending_rows, 1) == 0)
+    state_.pending_since = state_.commit_since;
+  if (rejected == 0 && state_.is_retry != 0) state_.has_pending_rows = 0;
   previous_id_ = std::exchange(sealed_id_, {});
   state_.acknowledged_number = state_.number;
   state_.split = {};
-  state_.rejected_rows += std::exchange(commit_rejected_rows_, 0);
+  state_.is_retry = 0;
   state_.suppressed_changes += std::exchange(commit_suppressed_changes_, 0);
   state_.unsent_chunk = state_.open_chunk;
   has_new_metadata_ = true;
   ++progress_;
-  written_rows_ += std::exchange(state_.commit_rows, 0);
+  written_rows_ += state_.commit_rows - std::min(rejected, state_.commit_rows);
+  state_.commit_rows = 0;
 }
 
 }  // namespace weir::connect

@@ -3,6 +3,9 @@
 // Append-only rows become chunks at once. Other changes are netted until their commit is due, and then become chunks over as many
 // epochs as the memory limit requires, while a second table takes the new changes. Sealing a commit fixes its chunks and its ID.
 //
+// The rows that the target rejects are kept. When their commit is acknowledged, the next epochs settle it: they copy those rows
+// to the pending ones, or to the dead letters. A retry is a commit of only such rows.
+//
 // Owner: ConnectorSink. A ConnectorSinkWriter sends the commits.
 //
 // Shard: runs on the job's shard. The writer may call between any two steps of an epoch.
@@ -12,6 +15,7 @@
 // - The offsets of a held epoch (streams/frontier.h) are in no commit until the epoch that releases and adds its rows.
 // - At most one commit is sealed and unacknowledged, so the target has either that commit or the previous one.
 // - The commit that a sealed one must follow is durable too, so a process that was fenced cannot take the target back.
+// - The rejections of a commit are durable before the target has it, and no commit is closed until they are settled.
 // - A process seals nothing before it has compared the target's progress with its own.
 //
 // Format: docs/internals/connect.md.
@@ -24,17 +28,23 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/connect/sink/net_changes.h"
+#include "weir/connect/sink/rejected_positions.h"
+#include "weir/connect/sink/rejected_rows.h"
 #include "weir/runtime/wait_queue.h"
+#include "weir/streams/sink/delivery_rule.h"
 
 namespace weir::connect {
 
 class CommitOutbox {
  public:
+  // RESEND sends at most this many dead letters. Further ones are only in their topic.
+  static constexpr size_t kKeptDeadLettersMax = 100'000;
+
   CommitOutbox(SinkRows rows, CommitPolicy policy);
 
   const SinkRows& rows() const { return rows_; }
-  std::vector<streams::Table*> spillable_tables() { return {&chunks_, &even_.table(), &odd_.table()}; }
-  std::vector<streams::Table*> tables() { return {&chunks_, &even_.table(), &odd_.table(), &metadata_}; }
+  std::vector<streams::Table*> spillable_tables();
+  std::vector<streams::Table*> tables();
   void on_restored();
   // `step_bytes` bounds the memory that one epoch uses to move rows, and `commit_bytes` lowers CommitPolicy::bytes.
   void set_limits(size_t step_bytes, uint64_t commit_bytes);
@@ -75,26 +85,31 @@ class CommitOutbox {
   // Increases whenever rows move toward the target.
   uint64_t progress() const { return progress_; }
   uint64_t unsent_rows() const;
-  // In the commits that were acknowledged since the start, including rejected rows.
+  // In the commits that were acknowledged since the start, without rejected rows.
   uint64_t written_rows() const { return written_rows_; }
-  // Since the sink was created: the retractions that an append-only sink has ignored, and the rows that the target has rejected.
+  // Since the sink was created: the retractions that an append-only sink has ignored, and the dead letters.
   uint64_t retracted_rows() const { return state_.retracted_rows; }
-  uint64_t rejected_rows() const { return state_.rejected_rows; }
+  uint64_t dead_letters() const { return state_.dead_letters; }
+  // Of those, the ones that RESEND would send, and the ones that it cannot. The others were resent, or are obsolete.
+  uint64_t kept_dead_letters() const { return dead_letters_.size(); }
+  uint64_t unkept_dead_letters() const { return state_.dead_letters - state_.kept_dead_letters; }
+  // Since when the target has lacked rows that it has rejected, and that are retried. Nullopt if there are none.
+  std::optional<columnar::TimestampUs> pending_since() const;
   uint64_t suppressed_changes() const { return state_.suppressed_changes; }
   // The source offsets between those of an earlier sink's last commit and the first ones that this sink reads.
   uint64_t missed_offsets() const { return state_.missed_offsets; }
   // Whether the sink has continued in a target whose rows may differ from its result; see take_over().
   bool keeps_other_rows() const { return state_.keeps_other_rows != 0; }
   void keep_other_rows() { state_.keeps_other_rows = 1; }
-  size_t bytes() const { return chunks_.bytes() + even_.table().bytes() + odd_.table().bytes(); }
-  uint64_t spilled_bytes() const {
-    return chunks_.spilled_bytes() + even_.table().spilled_bytes() + odd_.table().spilled_bytes();
-  }
+  size_t bytes() const;
+  uint64_t spilled_bytes() const;
   // When the oldest unsent row was added.
   std::optional<columnar::TimestampUs> unsent_since() const;
-  // Makes the waiting rows due at once. is_flushed() becomes true when the target has them.
+  // Makes the waiting rows due at once, and then the pending ones. is_flushed() becomes true when the target has had them.
   void request_flush();
-  bool is_flushed() const { return (!is_flush_due_ || state_.waiting_rows == 0) && state_.acknowledged_number >= flush_number_; }
+  bool is_flushed() const;
+  // Makes the pending rows and the dead letters due, unless a request of this or a later time has done so.
+  void request_resend(int64_t at_us) { resend_us_ = at_us; }
 
   // The rest of the public interface is for the writer.
   //
@@ -109,6 +124,10 @@ class CommitOutbox {
   bool is_behind(const SinkTarget& target) const;
   // Whether a held epoch has covered offsets whose rows are not in the outbox yet.
   bool has_held_offsets() const { return !held_offsets_.empty(); }
+  // Whether rows that the target has rejected are pending, or are being settled or sent.
+  bool has_rejected_rows() const {
+    return state_.has_pending_rows != 0 || state_.is_retry != 0 || state_.unsettled_chunks.count > 0;
+  }
   // These precede open(), for a sink that is_recovered(). The first replaces offsets() by the result of `follow`.
   void follow_offsets(FunctionRef<std::string(const std::string&)> follow);
   // The next commit follows that of `target`, and does not replace its rows. With `offsets`, the target has all rows of the
@@ -124,11 +143,20 @@ class CommitOutbox {
   // Returns the next rows of the ready commit, or a batch without rows at its end. `position` is 0 at first.
   columnar::Batch read(uint64_t& position);
   // Call it before the target commits, because open() may be the first to learn of the commit.
-  void set_rejected_rows(uint64_t rows) { commit_rejected_rows_ = rows; }
   void set_suppressed_changes(uint64_t changes) { commit_suppressed_changes_ = changes; }
   // Of the sealed commit. After a change, the commit is not ready() until an epoch has made it durable.
-  SplitRequest split() const { return state_.split; }
-  void set_split(SplitRequest split);
+  PositionRange split() const { return state_.split; }
+  const std::vector<PositionRange>& rejected() const { return rejected_.ranges(); }
+  void set_partial(const PartialCommit& partial, bool has_dead_letters);
+  // The evidence of the sealed commit. Call on_refused() first if both apply.
+  void on_refused();
+  void on_accepted();
+  // Whether the pending rows are to blame if the target rejects them again.
+  bool blames_pending_rows() const { return state_.acceptances.blames(state_.refusal_mark); }
+  // Makes the pending rows due, unless they are being sent.
+  void request_retry() { is_retry_due_ = state_.is_retry == 0; }
+  // Whether the rows of later commits get SinkCommit::series. It is false at first.
+  void set_numbers_rows(bool numbers_rows) { numbers_rows_ = numbers_rows; }
   void acknowledge();
   // Notified when a commit is ready.
   runtime::WaitQueue& wakeups() { return wakeups_; }
@@ -154,25 +182,51 @@ class CommitOutbox {
     int64_t waiting_bytes = 0;
     int64_t waiting_since = 0;
     uint64_t retracted_rows = 0;
-    uint64_t rejected_rows = 0;
+    uint64_t dead_letters = 0;
     uint64_t ended_states = 0;
     uint64_t missed_offsets = 0;
     uint64_t unread_offsets = 0;
     uint64_t suppressed_changes = 0;
     int64_t followed_recovery = 0;
     uint64_t keeps_other_rows = 0;
-    SplitRequest split;
+    PositionRange split;
+    uint64_t numbered_rows = 0;
+    uint64_t first_number = 0;  // of the sealed commit; 0 if its rows have none
+    // Of the closed or sealed commit.
+    uint64_t is_retry = 0;
+    uint64_t retries_dead_letters = 0;
+    uint64_t blames_rows = 0;
+    uint64_t retry_chunks = 0;
+    uint64_t has_dead_letters = 0;  // its rejected rows are; also while it is settled
+    PositionRange unsettled_chunks;
+    uint64_t settled_rows = 0;   // the position of the first of those
+    uint64_t rejected_rows = 0;  // the sequence of RejectedRows
+    uint64_t kept_dead_letters = 0;
+    int64_t pending_since = 0;
+    uint64_t has_pending_rows = 0;
+    int64_t resent_us = 0;
+    streams::Acceptances acceptances;
+    streams::Acceptances::Mark refusal_mark = 0;  // of the newest pending rows
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }
   NetChanges& closed_changes() { return state_.closed_commits % 2 == 0 ? odd_ : even_; }
+  const NetChanges& closed_changes() const { return state_.closed_commits % 2 == 0 ? odd_ : even_; }
   // The first commit of a sink that replaces the target's rows must be complete.
   bool waits_for_catch_up() const {
     return is_new() && state_.replaces_rows != 0 && (!has_caught_up_ || lacks_rows_ || is_held_);
   }
+  // Whether a commit can be closed.
+  bool is_idle() const;
   bool is_due(columnar::TimestampUs now) const;
-  size_t add_chunk(const columnar::Batch& batch);
+  bool is_retry_due() const;
+  bool has_rows_to_seal() const;
+  PositionRange sealed_chunks() const;
+  size_t add_chunk(const columnar::Batch& batch, uint64_t number);
   void close_commit();
+  void close_retry(columnar::TimestampUs now);
+  void move_rows_to_chunk();
+  void settle_chunk();
   void seal_commit(uint64_t epoch);
   void store_metadata();
 
@@ -182,6 +236,9 @@ class CommitOutbox {
   streams::Table chunks_{"chunks", streams::Table::Order::kHashed};
   NetChanges even_{"even changes", rows_};
   NetChanges odd_{"odd changes", rows_};
+  RejectedRows pending_{"pending rows", rows_};
+  RejectedRows dead_letters_{"dead letters", rows_};
+  RejectedPositions rejected_;
   streams::Table metadata_{"commit", streams::Table::Order::kHashed};
 
   State state_;
@@ -191,23 +248,27 @@ class CommitOutbox {
   std::string offsets_;
   std::string held_offsets_;
   std::string base_offsets_;
+  std::string series_;
   bool has_new_metadata_ = false;
 
   int64_t required_recovery_ = 0;
   std::string nonce_;  // empty until open()
   std::optional<uint64_t> unsynced_epoch_;
-  bool is_rebased_ = false;  // the sealed commit has a new `previous_id_` or split, which no epoch has yet
+  bool is_rebased_ = false;  // the sealed commit has a new `previous_id_`, split or rejection, which no epoch has yet
   size_t moved_bytes_ = 0;   // in this epoch
   uint64_t progress_ = 0;
   uint64_t furthest_chunk_ = 0;  // that the writer has read
   uint64_t written_rows_ = 0;
-  uint64_t commit_rejected_rows_ = 0;
   uint64_t commit_suppressed_changes_ = 0;
   bool has_caught_up_ = false;
   bool lacks_rows_ = false;
   bool is_held_ = false;  // the current or last epoch
   bool is_flush_due_ = false;
   uint64_t flush_number_ = 0;
+  bool is_retry_due_ = false;
+  bool is_last_retry_due_ = false;  // for a flush
+  int64_t resend_us_ = 0;
+  bool numbers_rows_ = false;
   runtime::WaitQueue wakeups_;
 };
 

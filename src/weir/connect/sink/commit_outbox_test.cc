@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <random>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -73,16 +74,24 @@ class CommitOutboxTest : public testing::Test {
     if (!commit) return;
     ASSERT_EQ(commit->previous_id, progress.id);
     ASSERT_EQ(commit->progress.number, progress.number + 1);
+    OutboxTestRows written = target;
+    PartialCommit partial;
     uint64_t position = 0;
     for (columnar::Batch rows = outbox->read(position); rows.rows > 0; rows = outbox->read(position)) {
-      for (uint32_t row = 0; row < rows.rows; ++row) {
+      for (uint32_t row = 0; row < rows.rows; ++row, ++partial.rows) {
         const auto key = rows.columns[0]->get<int64_t>(row);
-        if (rows.weight(row) > 0)
-          target[key] = rows.columns[1]->get<int64_t>(row);
+        if (rejected_keys.contains(key))
+          partial.rejected.push_back({partial.rows, 1});
+        else if (rows.weight(row) > 0)
+          written[key] = rows.columns[1]->get<int64_t>(row);
         else
-          ASSERT_EQ(target.erase(key), 1U);
+          ASSERT_TRUE(written.erase(key) == 1 || has_rejected);
       }
     }
+    has_rejected = has_rejected || !partial.rejected.empty();
+    outbox->set_partial(partial, writes_dead_letters && commit->is_retry);
+    if (!outbox->ready()) return;  // the transaction waits for the rejections to be durable
+    target = std::move(written);
     progress = commit->progress;
     if (is_acknowledged) outbox->acknowledge();
     is_open = is_acknowledged;
@@ -108,6 +117,9 @@ class CommitOutboxTest : public testing::Test {
   std::map<std::string, std::map<std::string, std::string>> durable_tables;
   OutboxTestRows target;
   SinkProgress progress;
+  std::set<int64_t> rejected_keys;
+  bool has_rejected = false;
+  bool writes_dead_letters = false;
 };
 
 // Property: with crashes and lost responses at any point, the target always has the result of some epoch, and finally the last
@@ -129,6 +141,46 @@ TEST_F(CommitOutboxTest, TargetFollowsTheResultThroughCrashes) {
   EXPECT_EQ(target, view);
   EXPECT_GT(progress.number, 30U);
   for (const streams::Table* const table : outbox->spillable_tables()) EXPECT_EQ(table->size(), 0U) << table->name();
+}
+
+// Property: a row that the target rejects for a while arrives after a retry or a RESEND, unless a later change has replaced it.
+// Fails if a crash forgets a rejected row, or if a retry writes an old version over a newer one.
+TEST_F(CommitOutboxTest, RejectedRowsArriveLater) {
+  std::minstd_rand random(2);
+  for (int round = 1; round <= 60; ++round) {
+    writes_dead_letters = round % 2 == 0;
+    for (int step = 0; step < 60; ++step) {
+      const auto key = static_cast<int64_t>(random() % 12);
+      if (random() % 2 == 0) change(key, static_cast<int64_t>(random() % 4));
+      if (random() % 6 == 0 && rejected_keys.erase(key) == 0) rejected_keys.insert(key);
+      if (random() % 4 == 0) outbox->request_retry();
+      finish_epoch();
+      if (random() % 3 != 0) sync();
+      ASSERT_NO_FATAL_FAILURE(write(random() % 4 != 0));
+      if (random() % 12 == 0) restart();
+    }
+    rejected_keys.clear();
+    drain();
+    writes_dead_letters ? outbox->request_resend(round) : outbox->request_retry();
+    drain();
+    ASSERT_EQ(target, view) << round;
+    ASSERT_EQ(outbox->pending_since(), std::nullopt) << round;
+    for (const streams::Table* const table : outbox->spillable_tables()) ASSERT_EQ(table->size(), 0U) << table->name();
+  }
+  EXPECT_GT(outbox->dead_letters(), 10U);
+  EXPECT_EQ(outbox->unkept_dead_letters(), 0U);
+}
+
+// Property: pending rows are blamed only if the target has accepted a row since it refused the newest of them. Fails if what a
+// service accepted before its key expired counts against later rows.
+TEST_F(CommitOutboxTest, BlameNeedsALaterAcceptance) {
+  outbox->on_accepted();
+  outbox->on_refused();
+  EXPECT_FALSE(outbox->blames_pending_rows());
+  outbox->on_accepted();
+  EXPECT_TRUE(outbox->blames_pending_rows());
+  outbox->on_refused();
+  EXPECT_FALSE(outbox->blames_pending_rows());
 }
 
 // Property: a sink continues only from its own last commit. Fails if it accepts another writer's commit of the same number, or

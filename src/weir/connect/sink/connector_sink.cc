@@ -10,6 +10,7 @@
 #include "weir/connect/sink/batch_codec.h"
 #include "weir/connect/sink/target_history.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/sink/outbox_rows.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/window_replay.h"
@@ -55,6 +56,7 @@ ConnectorSink::ConnectorSink(streams::SinkDefinition definition, const std::vect
       spill_dir_(std::move(spill_dir)),
       graph_(*definition_.plan, {.row_bytes = kNettedSinkRowBytes}),
       outbox_(rows_of(definition_), commit_policy_of(definition_).value_or(CommitPolicy())) {
+  outbox_.request_resend(definition_.connector->resent_us);
   if (!outbox_.rows().can_resume) return;
   for (const std::string& input : graph_.inputs()) {
     const auto source = std::ranges::find(sources, input, &streams::SourceDefinition::name);
@@ -113,10 +115,10 @@ void ConnectorSink::on_repositioned(const streams::Position& position) {
   has_new_offsets_ = has_new_offsets_ || !offsets_->text().empty();
 }
 
-void ConnectorSink::set_recoveries(const Recoveries& recoveries, bool has_lost_state, int64_t resumed_at_us) {
+void ConnectorSink::set_recoveries(const Recoveries& recoveries, bool has_lost_state, streams::ResumeRequest resume) {
   recoveries_ = &recoveries;
   has_lost_state_ = has_lost_state;
-  resumed_at_us_ = resumed_at_us;
+  resume_ = std::move(resume);
   const Recovery* const last = last_recovery_with_state(recoveries);
   outbox_.require_recovery(last == nullptr ? 0 : last->number);
 }

@@ -21,6 +21,7 @@
 #include "weir/connect/sink/source_offsets.h"
 #include "weir/streams/graph.h"
 #include "weir/streams/job/dataflow.h"
+#include "weir/streams/resume_request.h"
 #include "weir/streams/sink/sink_definition.h"
 
 namespace weir::connect {
@@ -43,11 +44,11 @@ class ConnectorSink final : public streams::Dataflow {
   void set_connector_bytes(size_t bytes);
   uint64_t spill_max() const { return spill_max_; }
   const std::string& spill_dir() const { return spill_dir_; }
-  // Call it before the job runs. `recoveries` outlives the sink. `resumed_at_us` is the time of its last RESUME, or 0.
-  void set_recoveries(const Recoveries& recoveries, bool has_lost_state, int64_t resumed_at_us);
+  // Call it before the job runs. `recoveries` outlives the sink. `resume` is its last RESUME; its ID is the time, or 0.
+  void set_recoveries(const Recoveries& recoveries, bool has_lost_state, streams::ResumeRequest resume);
   // Whether a recovery has brought the sink back without its state.
   bool has_lost_state() const { return has_lost_state_; }
-  int64_t resumed_at_us() const { return resumed_at_us_; }
+  const streams::ResumeRequest& resume() const { return resume_; }
   // Empty if the sink cannot resume.
   const std::vector<InputStart>& source_starts() const { return source_starts_; }
 
@@ -113,7 +114,7 @@ class ConnectorSink final : public streams::Dataflow {
 
   const Recoveries* recoveries_ = nullptr;
   bool has_lost_state_ = false;
-  int64_t resumed_at_us_ = 0;
+  streams::ResumeRequest resume_;
   std::vector<ResumedInput> resumed_inputs_;  // empty if the sink cannot resume
   std::vector<InputStart> source_starts_;
   std::optional<SourceOffsets> offsets_;  // nullopt until the outbox knows them

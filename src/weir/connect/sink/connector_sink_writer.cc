@@ -1,24 +1,26 @@
 #include "weir/connect/sink/connector_sink_writer.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <span>
 #include <utility>
 
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
-#include "weir/client/producer.h"
 #include "weir/client/recoveries.h"
 #include "weir/connect/context.h"
+#include "weir/connect/sink/dead_letters.h"
 #include "weir/connect/sink/recovered_target.h"
 #include "weir/connect/sink/target_history.h"
+#include "weir/postgres/server_error.h"
 #include "weir/runtime/temporary_file.h"
-#include "weir/streams/dead_letter.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/time_slice.h"
-#include "weir/streams/row_record.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/topic_bounds.h"
+#include "weir/streams/state/epoch_record.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::connect {
@@ -28,21 +30,6 @@ constexpr Duration kSinkDeadLetterTimeout = 30s;
 constexpr Duration kSinkOffsetsTimeout = 30s;
 constexpr Duration kSlowTargetWarningAfter = 15s;
 constexpr Duration kSinkIdleInterval = 30s;
-
-// A rejected deletion is a tombstone, unless the sink has no key to identify its row.
-streams::DeadLetter rejected_row_letter(const SinkRows& sink, const columnar::Batch& rows, const RejectedRow& rejected) {
-  std::vector<columnar::Value> values;
-  for (const columnar::ColumnPtr& column : rows.columns) values.push_back(column->value(rejected.row));
-  std::optional<std::string> key;
-  std::optional<std::string> value;
-  if (sink.key) key = streams::record_key(*sink.schema, values, *sink.key);
-  if (!sink.key || rows.weight(rejected.row) > 0) value = streams::record_value(*sink.schema, values);
-  streams::DeadLetter letter = streams::make_dead_letter(
-      std::move(key), std::move(value),
-      {.object = sink.name, .stage = streams::DeadLetterCause::Stage::kWrite, .reason = rejected.error.message()});
-  if (!sink.key && !sink.is_append_only) letter.headers.emplace_back("weir.weight", std::to_string(rows.weight(rejected.row)));
-  return letter;
-}
 
 // Counts the offsets after `written` that a new sink does not read, because its sources start later or the records were deleted.
 // It is an upper bound: the sources have started before this call, and not every offset has a record.
@@ -87,6 +74,28 @@ SinkCommit with_target_history(SinkCommit commit, const CommitOutbox& outbox, co
   return commit;
 }
 
+// Appends the positions of `rejected`, which is sorted. `first` is the position of the batch. Returns that of the next one.
+uint64_t add_positions(const columnar::Batch& rows, uint64_t first, std::span<const RejectedRow> rejected,
+                       std::vector<PositionRange>& positions) {
+  for (uint32_t row = 0; row < rows.rows; ++row) {
+    const auto copies = static_cast<uint64_t>(std::abs(rows.weight(row)));
+    if (!rejected.empty() && rejected.front().row == row) {
+      positions.push_back({first, copies});
+      rejected = rejected.subspan(1);
+    }
+    first += copies;
+  }
+  return first;
+}
+
+// Whatever else goes wrong is the target's fault, and may pass: a rotated password, a migration, a deployment.
+bool needs_decision(const Error& error) {
+  if (!postgres::sqlstate_of(error).empty()) return false;
+  const SqlState state = error.sql_state();
+  return state == SqlState::kObjectNotInPrerequisiteState || state == SqlState::kDuplicateTable ||
+         state == SqlState::kInvalidParameterValue || error.code() == ErrorCode::kUnsupportedFeature;
+}
+
 }  // namespace
 
 ConnectorSinkWriter::ConnectorSinkWriter(Context& context, client::Cluster& cluster, ConnectorSink& sink, streams::Job& job)
@@ -94,7 +103,7 @@ ConnectorSinkWriter::ConnectorSinkWriter(Context& context, client::Cluster& clus
       cluster_(cluster),
       sink_(sink),
       job_(job),
-      earlier_rejected_rows_(sink.outbox().rejected_rows()),
+      earlier_dead_letters_(sink.outbox().dead_letters()),
       status_{.connector = sink.definition().connector->options.connector.value},
       retry_(context.env(), status_, fmt::format("sink \"{}\"", sink.name())) {}
 
@@ -103,8 +112,12 @@ Status ConnectorSinkWriter::status() const {
   Status status = status_;
   const CommitOutbox& outbox = sink_.outbox();
   if (status.state == State::kRunning && outbox.is_new()) status.state = State::kSnapshotting;
-  status.dead_letters = outbox.rejected_rows() - earlier_rejected_rows_;
-  status.records = outbox.written_rows() - status.dead_letters;
+  if (const std::optional<columnar::TimestampUs> since = outbox.pending_since()) {
+    if (status.state == State::kRunning) status.state = State::kRetrying;
+    if (status.failing_since_ms == 0 || *since / kUsPerMs < status.failing_since_ms) status.failing_since_ms = *since / kUsPerMs;
+  }
+  status.dead_letters = outbox.dead_letters() - earlier_dead_letters_;
+  status.records = outbox.written_rows();
   status.lag_records = static_cast<int64_t>(sink_.unsent_rows());
   if (const std::optional<columnar::TimestampUs> since = outbox.unsent_since())
     status.lag_ms = std::max<int64_t>(0, context_.env().clock.wall_ms() - *since / kUsPerMs);
@@ -118,10 +131,11 @@ Status ConnectorSinkWriter::status() const {
         "it does not replace the rows of its target while the newest record of a key is unreadable; correct or delete those rows "
         "in the source");
   }
-  if (outbox.rejected_rows() > 0) {
+  if (const uint64_t lacking = outbox.kept_dead_letters() + outbox.unkept_dead_letters(); lacking > 0) {
     const std::string& topic = sink_.definition().connector->dead_letter_topic;
-    status.warnings.push_back(fmt::format("rows that the target has rejected: {}{}", outbox.rejected_rows(),
-                                          topic.empty() ? "" : fmt::format("; see topic \"{}\"", topic)));
+    std::string& text = status.warnings.emplace_back(fmt::format("rows that the target has rejected: {}", lacking));
+    if (!topic.empty()) text += fmt::format("; see topic \"{}\"", topic);
+    if (outbox.kept_dead_letters() > 0) text += fmt::format("; ALTER SINK ... RESEND sends {} again", outbox.kept_dead_letters());
   }
   if (outbox.retracted_rows() > 0)
     status.warnings.push_back(
@@ -140,10 +154,8 @@ Status ConnectorSinkWriter::status() const {
                     outbox.missed_offsets()));
   }
   if (outbox.keeps_other_rows()) {
-    status.warnings.push_back(
-        fmt::format("its target has kept the rows from before a recovery, so it may differ from the result; {}",
-                    sink_.definition().connector->stores_progress() ? "to replace them, drop the sink and create it again"
-                                                                    : "ALTER SINK ... REBUILD sends all rows again"));
+    status.warnings.push_back(fmt::format(
+        "its target has kept the rows from before a recovery, so it may differ from the result; {}", rebuild_advice(sink_)));
   }
   if (!connector_warning_.empty()) status.warnings.push_back(connector_warning_);
   return status;
@@ -154,18 +166,26 @@ Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
   for (bool again = true; again;) {
     const uint64_t delivered = partial_.rows;
     const Result<void> ended = co_await write_all(stop);
-    if (partial_.rows > delivered) retry_.reset();
+    if (partial_.rows > delivered && partial_.refusals == 0) retry_.reset();
     batch_started_at_.reset();
     sink_.set_connector_bytes(0);
     if (!stop.stop_requested()) error_ = ended.error();
     if (job_.replica_status().is_fenced) break;
     co_await store_effects(stop);
-    again = co_await retry_.after_failure(ended.error(), stop);
+    const Error& error = ended.error();
+    const bool is_retried = !needs_decision(error) && !is_transient(error);
+    again = co_await retry_.after_failure(
+        is_retried ? Error(ErrorCode::kUnavailable, error.message().empty() ? error.describe() : error.message()) : error, stop);
   }
 }
 
 void ConnectorSinkWriter::request_flush() {
   sink_.outbox().request_flush();
+  job_.wake();
+}
+
+void ConnectorSinkWriter::request_resend(int64_t at_us) {
+  sink_.outbox().request_resend(at_us);
   job_.wake();
 }
 
@@ -205,6 +225,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   connector->limit_memory(sink_.connector_bytes_max(), {create_spill_file, sink_.spill_max()});
   connector->continue_from(*this);
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
+  outbox.set_numbers_rows(job_.has_readers_of(streams::kLevelWithRejectedRows));
   const bool was_new = outbox.is_new();
   WEIR_CO_TRY(SinkTarget target, co_await connector->open(was_new, stop));
   if (!sink_.definition().connector->stores_progress()) target.progress = outbox.acknowledged_progress();
@@ -246,15 +267,33 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
     error_.reset();
     retry_.reset();
     WEIR_CO_CHECK(co_await maintain(connector.get(), stop));
-    while (!outbox.ready()) {
-      runtime::Executor& executor = context_.env().executor;
-      const Result<void> woken = co_await outbox.wakeups().wait(executor, Deadline::at(executor.now() + kSinkIdleInterval), stop);
-      if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-      if (woken) continue;
-      co_await connector->on_idle();
-      WEIR_CO_CHECK(co_await maintain(connector.get(), stop));
-    }
+    WEIR_CO_CHECK(co_await wait_for_commit(connector.get(), stop));
   }
+}
+
+Task<Result<void>> ConnectorSinkWriter::wait_for_commit(SinkConnector* connector, runtime::StopToken stop) {
+  CommitOutbox& outbox = sink_.outbox();
+  runtime::Executor& executor = context_.env().executor;
+  outbox.set_numbers_rows(job_.has_readers_of(streams::kLevelWithRejectedRows));
+  if (pacing_.commit_at() > executor.now()) WEIR_CO_CHECK(co_await runtime::sleep_until(executor, pacing_.commit_at(), stop));
+  const bool gives_up_rows =
+      sink_.definition().connector->on_rejection == streams::OnRejection::kDeadLetter && outbox.blames_pending_rows();
+  for (MonoTime idle_at = executor.now() + kSinkIdleInterval; !outbox.ready();) {
+    MonoTime wake_at = idle_at;
+    if (outbox.pending_since() && (gives_up_rows || executor.now() >= pacing_.retry_at())) {
+      outbox.request_retry();
+      job_.wake();
+    } else if (outbox.pending_since()) {
+      wake_at = std::min(wake_at, pacing_.retry_at());
+    }
+    (void)co_await outbox.wakeups().wait(executor, Deadline::at(wake_at), stop);
+    if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    if (outbox.ready() || executor.now() < idle_at) continue;
+    co_await connector->on_idle();
+    WEIR_CO_CHECK(co_await maintain(connector, stop));
+    idle_at = executor.now() + kSinkIdleInterval;
+  }
+  co_return Result<void>();
 }
 
 Task<Result<void>> ConnectorSinkWriter::maintain(SinkConnector* connector, runtime::StopToken stop) {
@@ -265,10 +304,10 @@ Task<Result<void>> ConnectorSinkWriter::maintain(SinkConnector* connector, runti
   co_return Result<void>();
 }
 
-Task<Result<uint64_t>> ConnectorSinkWriter::run_pass(SinkConnector* connector, Pass pass, runtime::StopToken stop) {
+Task<Result<void>> ConnectorSinkWriter::run_pass(SinkConnector* connector, Pass pass, runtime::StopToken stop) {
   streams::TimeSlice slice(context_.env());
   slice.restart();
-  uint64_t dead_letters = 0;
+  commit_copies_ = 0;
   for (uint64_t position = 0, first = 0;;) {
     batch_started_at_ = context_.env().executor.now();
     columnar::Batch rows;
@@ -279,89 +318,112 @@ Task<Result<uint64_t>> ConnectorSinkWriter::run_pass(SinkConnector* connector, P
     first += rows.rows;
     sink_.set_connector_bytes(connector->memory_bytes());
     job_.wake();
-    dead_letters += rejected.size();
-    if (!rejected.empty()) WEIR_CO_CHECK(co_await send_dead_letters(&rows, std::move(rejected), stop));
+    std::ranges::sort(rejected, {}, &RejectedRow::row);
+    commit_copies_ = add_positions(rows, commit_copies_, rejected, partial_.rejected);
+    if (!rejected.empty()) WEIR_CO_CHECK(co_await reject(&rows, std::move(rejected), stop));
     if (slice.is_expired()) co_await slice.yield_turn();
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   }
-  co_return dead_letters;
+  co_return Result<void>();
+}
+
+void ConnectorSinkWriter::begin_attempt(const SinkCommit& commit) {
+  const streams::ConnectorSinkDefinition& definition = *sink_.definition().connector;
+  const CommitOutbox& outbox = sink_.outbox();
+  writes_dead_letters_ = commit.blames_rows && definition.on_rejection == streams::OnRejection::kDeadLetter;
+  if (definition.stores_progress()) {
+    partial_ = {.id = commit.progress.id};
+  } else if (partial_.id != commit.progress.id) {
+    // The requests from the last split on are repeated.
+    partial_ = {.id = commit.progress.id, .rows = outbox.split().first, .split = outbox.split(), .rejected = outbox.rejected()};
+  }
 }
 
 Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop) {
+  CommitOutbox& outbox = sink_.outbox();
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   batch_started_at_ = context_.env().executor.now();
-  SinkCommit described = with_target_history(commit, sink_.outbox(), job_.dataflow_status(sink_.name()).issues);
-  if (const SplitRequest split = sink_.outbox().split(); partial_.id != commit.progress.id)
-    partial_ = {.id = commit.progress.id, .rows = split.first, .split = split, .rejected = {}};
-  WEIR_CO_CHECK(co_await connector->begin(std::move(described), stop));
-  WEIR_CO_TRY(uint64_t dead_letters, co_await run_pass(connector, Pass::kWrite, stop));
+  begin_attempt(commit);
+  WEIR_CO_CHECK(co_await connector->begin(with_target_history(commit, outbox, job_.dataflow_status(sink_.name()).issues), stop));
+  WEIR_CO_CHECK(co_await run_pass(connector, Pass::kWrite, stop));
   WEIR_CO_TRY(const bool has_skipped_rows, co_await connector->finish_writes());
-  if (has_skipped_rows) {
-    WEIR_CO_TRY(const uint64_t skipped, co_await run_pass(connector, Pass::kFindSkipped, stop));
-    dead_letters += skipped;
-  }
-  sink_.outbox().set_rejected_rows(dead_letters + partial_.dead_letters);
-  sink_.outbox().set_suppressed_changes(connector->suppressed_changes());
+  if (has_skipped_rows) WEIR_CO_CHECK(co_await run_pass(connector, Pass::kFindSkipped, stop));
+  std::ranges::sort(partial_.rejected, {}, &PositionRange::first);
+  WEIR_CO_CHECK(co_await store_partial(stop));
+  outbox.set_suppressed_changes(connector->suppressed_changes());
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
-  const std::optional<SinkCommit> sealed = sink_.outbox().ready();
+  const std::optional<SinkCommit> sealed = outbox.ready();
   WEIR_ASSERT(sealed && sealed->progress.id == commit.progress.id && sealed->progress.offsets == commit.progress.offsets);
   WEIR_CO_CHECK(co_await connector->commit(stop));
   batch_started_at_.reset();
   sink_.set_connector_bytes(connector->memory_bytes());
-  sink_.outbox().acknowledge();
+
+  uint64_t rejected = 0;
+  for (const PositionRange& range : partial_.rejected) rejected += range.count;
+  const CommitOutcome outcome{.is_retry = commit.is_retry,
+                              .had_pending_rows = outbox.pending_since().has_value(),
+                              .has_rejected = rejected > 0 && !writes_dead_letters_,
+                              .has_accepted = rejected < commit_copies_};
+  if (outcome.has_rejected && !outcome.is_retry) outbox.on_refused();
+  if (outcome.has_accepted && (rejected == 0 || connector->has_accepted_since_refusal())) outbox.on_accepted();
+  outbox.acknowledge();
+  pacing_.on_commit(outcome, context_.env().executor.now(), context_.env().random);
+  if (outcome.has_rejected) report_pending_rows();
   co_return Result<void>();
 }
 
-Task<Result<void>> ConnectorSinkWriter::store_partial(const columnar::Batch* rows, runtime::StopToken stop) {
-  std::vector<RejectedRow> rejected;
-  rejected.reserve(partial_.rejected.size());
-  for (const auto& [position, row] : partial_.rejected) rejected.push_back(row);
-  if (!rejected.empty()) WEIR_CO_CHECK(co_await send_dead_letters(rows, std::move(rejected), stop));
-  partial_.dead_letters += std::exchange(partial_.rejected, {}).size();
-  CommitOutbox& outbox = sink_.outbox();
-  outbox.set_split(partial_.split);
-  job_.wake();
-  while (!outbox.ready()) WEIR_CO_CHECK(co_await outbox.wakeups().wait(context_.env().executor, Deadline::never(), stop));
-  batch_started_at_ = context_.env().executor.now();
-  co_return Result<void>();
+void ConnectorSinkWriter::report_pending_rows() {
+  std::string message = rejection_text();
+  if (message != status_.last_error) context_.env().log.warning("sink \"{}\" is retrying: {}", sink_.name(), message);
+  status_.last_error = std::move(message);
+  status_.last_error_ms = context_.env().clock.wall_ms();
+  ++status_.errors;
 }
 
-Task<Result<void>> ConnectorSinkWriter::send_dead_letters(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
-                                                          runtime::StopToken stop) {
-  const std::string& topic = sink_.definition().connector->dead_letter_topic;
-  if (topic.empty()) {
+std::string ConnectorSinkWriter::rejection_text() const {
+  const bool is_dead_letter = sink_.definition().connector->on_rejection == streams::OnRejection::kDeadLetter;
+  const char* const remedy =
+      is_dead_letter          ? "It becomes a dead letter once the target accepts another row, or at ALTER SINK ... RESEND"
+      : keeps_rejected_rows() ? "It is retried until the target accepts it or its key changes; other rows continue. To skip such "
+                                "rows, replace the sink with on_error = 'dead_letter'"
+                              : "It is retried, and later rows wait for it. To skip such rows, replace the sink with on_error = "
+                                "'dead_letter'";
+  return fmt::format("the target rejected a row: {}. {}", on_one_line(last_rejection_), remedy);
+}
+
+bool ConnectorSinkWriter::keeps_rejected_rows() const {
+  // A process of an earlier release would forget them.
+  if (!job_.has_readers_of(streams::kLevelWithRejectedRows)) return false;
+  if (sink_.definition().connector->on_rejection == streams::OnRejection::kDeadLetter) return true;
+  // Rows without a key keep their order, and the offsets in the target must not cover a row that it lacks.
+  return sink_.outbox().rows().key && !sink_.outbox().rows().can_resume;
+}
+
+Task<Result<void>> ConnectorSinkWriter::reject(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
+                                               runtime::StopToken stop) {
+  const streams::ConnectorSinkDefinition& definition = *sink_.definition().connector;
+  last_rejection_ = rejected.front().error.message();
+  if (definition.on_rejection == streams::OnRejection::kStop) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("the target rejected a row: {}. Change the target and run ALTER SINK ... RESUME, or replace the "
                                "sink with on_error = 'dead_letter'",
-                               rejected.front().error.message()));
+                               last_rejection_));
   }
+  if (!keeps_rejected_rows()) co_return fail(ErrorCode::kUnavailable, rejection_text());
+  if (!writes_dead_letters_) co_return Result<void>();
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
-  const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkDeadLetterTimeout), stop};
-  client::ProducerOptions options;
-  options.request_bytes_max = streams::kDeadLetterTopicMessageBytes;
-  options.must_flush = true;
-  client::Producer producer(cluster_, std::move(options));
-  std::vector<client::Delivery> deliveries;
-  Result<void> sent;
-  for (size_t i = 0; i < rejected.size() && sent; ++i) {
-    const streams::DeadLetter letter = rejected_row_letter(sink_.outbox().rows(), *rows, rejected[i]);
-    const std::vector<record::Header> headers = letter.header_views();
-    client::OutRecord record{.topic = topic, .headers = headers};
-    if (letter.key) record.key = as_bytes(*letter.key);
-    if (letter.value) record.value = as_bytes(*letter.value);
-    Result<client::Delivery> delivery = co_await producer.send(record, patience);
-    if (delivery)
-      deliveries.push_back(std::move(*delivery));
-    else
-      sent = fail(delivery.error());
-  }
-  for (size_t i = 0; i < deliveries.size() && sent; ++i) {
-    const Result<client::Stored> stored = co_await deliveries[i].wait(context_.env().executor, patience);
-    if (!stored) sent = fail(stored.error());
-  }
-  WEIR_ASSERT(!sent || producer.records_stored() == rejected.size(), producer.records_stored(), rejected.size());
-  co_await producer.close();
-  if (!sent) co_return fail(sent.error().within(fmt::format("cannot write a rejected row to topic \"{}\"", topic)));
+  runtime::Executor& executor = context_.env().executor;
+  const client::Patience patience{Deadline::at(executor.now() + kSinkDeadLetterTimeout), std::move(stop)};
+  co_return co_await write_dead_letters(&executor, &cluster_, definition.dead_letter_topic, &sink_.outbox().rows(), rows,
+                                        std::move(rejected), patience);
+}
+
+Task<Result<void>> ConnectorSinkWriter::store_partial(runtime::StopToken stop) {
+  CommitOutbox& outbox = sink_.outbox();
+  outbox.set_partial(partial_, writes_dead_letters_);
+  job_.wake();
+  while (!outbox.ready()) WEIR_CO_CHECK(co_await outbox.wakeups().wait(context_.env().executor, Deadline::never(), stop));
+  batch_started_at_ = context_.env().executor.now();
   co_return Result<void>();
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/connect/options.h"
 #include "weir/connect/sink/target_history.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
@@ -26,6 +27,27 @@ RecoveredTarget stopped_while_open(const Recovery& open, const ConnectorSink& si
       fmt::format("the target {} a newer commit of the original cluster, which may still run. If it is gone, run weir "
                   "recovery finish, and then ALTER SINK ... RESUME",
                   sink.definition().connector->stores_progress() ? "has" : "may have"));
+}
+
+// Whether the user has run RESUME since the last recovery, with KEEP ROWS if the rows of the sink can change.
+bool has_chosen_to_continue(const Recoveries& known, const ConnectorSink& sink) {
+  constexpr int64_t kUsPerMs = 1000;
+  const Recovery* const with_state = last_recovery_with_state(known);
+  const int64_t began_at = with_state != nullptr ? with_state->began_at : 0;
+  const bool is_resumed = sink.resume().id > 0 && sink.resume().id / kUsPerMs >= began_at;
+  return is_resumed && (sink.outbox().rows().is_append_only || sink.resume().keeps_rows);
+}
+
+RecoveredTarget stopped_for_choice(const ConnectorSink& sink) {
+  const char* const has = sink.definition().connector->stores_progress() ? "has" : "may have";
+  if (sink.outbox().rows().is_append_only) {
+    return stopped_at_target(fmt::format(
+        "the target {} newer rows of the original cluster, which the sink would repeat. ALTER SINK ... RESUME continues", has));
+  }
+  return stopped_at_target(
+      fmt::format("the target {} newer changes of the original cluster, so it would differ from the result. Choose one: {}; or "
+                  "ALTER SINK ... RESUME KEEP ROWS continues, and leaves the difference",
+                  has, rebuild_advice(sink)));
 }
 
 // Translates the offsets of the target to this cluster.
@@ -68,6 +90,7 @@ RecoveredTarget recover_new_sink(const Recoveries& known, const std::vector<Uuid
   if (!outbox.rows().key || outbox.rows().can_resume)
     return stopped_at_target(
         fmt::format("the sink has lost its state, and would repeat the rows of its target; {}", kReplaceTargetAdvice));
+  if (!sink.resume().keeps_rows) return stopped_for_choice(sink);
   outbox.take_over(target, std::nullopt);
   return {{}, Effects{{.kind = RecoveryEffect::Kind::kKeepsRows}}};
 }
@@ -87,7 +110,8 @@ Effects follow_own_offsets(const Recoveries& known, CommitOutbox& outbox) {
 // Nullopt if the offsets of the target do not show which rows it has.
 std::optional<Effects> take_over_exactly(const Recoveries& known, const std::vector<Uuid>& topics, CommitOutbox& outbox,
                                          SinkTarget target) {
-  if (!outbox.rows().can_resume || target.progress.offsets.empty() || outbox.has_held_offsets()) return std::nullopt;
+  if (!outbox.rows().can_resume || target.progress.offsets.empty() || outbox.has_held_offsets() || outbox.has_rejected_rows())
+    return std::nullopt;
   SourceOffsets own = TargetPosition::parse(outbox.offsets()).offsets;
   (void)own.follow(known);
   Result<Effects> lost = follow_target_offsets(known, topics, target);
@@ -104,28 +128,32 @@ RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>&
   if (!outbox.has_base()) return recover_new_sink(known, topics, sink, target);
   if (!outbox.is_recovered()) return {};
   const Recovery* const open = open_recovery(known);
-  if (open != nullptr && !sink.definition().connector->stores_progress()) return stopped_while_open(*open, sink);
-  if (!outbox.is_behind(target)) {
+  const bool stores_progress = sink.definition().connector->stores_progress();
+  if (open != nullptr && !stores_progress) return stopped_while_open(*open, sink);
+  // Without progress in the target, only a clean promotion shows that the original has sent no more.
+  if (stores_progress ? !outbox.is_behind(target) : last_recovery_with_state(known)->is_clean()) {
     Effects lost = follow_own_offsets(known, outbox);
-    // Without progress in the target, any key may have a later row of the original.
-    if (!sink.definition().connector->stores_progress() && outbox.rows().key && !last_recovery_with_state(known)->is_clean()) {
-      outbox.keep_other_rows();
-      lost.push_back({.kind = RecoveryEffect::Kind::kKeepsRows});
-    }
     return {{}, lost.empty() ? std::nullopt : std::optional(std::move(lost))};
   }
   if (open != nullptr) return stopped_while_open(*open, sink);
   if (std::optional<Effects> lost = take_over_exactly(known, topics, outbox, target)) return {{}, std::move(lost)};
-  constexpr int64_t kUsPerMs = 1000;
-  if (sink.resumed_at_us() / kUsPerMs < last_recovery_with_state(known)->began_at) {
-    return stopped_at_target(fmt::format(
-        "the target has a newer commit of the original cluster. ALTER SINK ... RESUME continues, and keeps its rows; {}",
-        kReplaceTargetAdvice));
-  }
+  if (!has_chosen_to_continue(known, sink)) return stopped_for_choice(sink);
   Effects effects = follow_own_offsets(known, outbox);
-  effects.push_back({.kind = RecoveryEffect::Kind::kKeepsRows});
-  outbox.take_over(target, std::nullopt);
+  const bool only_repeats = !stores_progress && outbox.rows().is_append_only;
+  effects.push_back({.kind = only_repeats ? RecoveryEffect::Kind::kMayRepeat : RecoveryEffect::Kind::kKeepsRows});
+  if (stores_progress)
+    outbox.take_over(target, std::nullopt);
+  else if (!only_repeats)
+    outbox.keep_other_rows();
   return {{}, std::move(effects)};
+}
+
+std::string rebuild_advice(const ConnectorSink& sink) {
+  Options options(sink.definition().connector->options);
+  if (options.connector() == "http" && options.text("format").value_or("") == "bulk")
+    return "CREATE OR REPLACE SINK with the url of a new index writes the result there";
+  if (sink.outbox().rows().is_append_only) return std::string(kReplaceTargetAdvice);
+  return "ALTER SINK ... REBUILD replaces the rows that the sink has written";
 }
 
 }  // namespace weir::connect

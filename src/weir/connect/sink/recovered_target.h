@@ -17,4 +17,7 @@ struct RecoveredTarget {
 // Call it before CommitOutbox::open(). It adjusts `target` and the outbox. `topics` has the IDs of the sink's inputs.
 RecoveredTarget recover_target(const Recoveries& known, const std::vector<Uuid>& topics, ConnectorSink& sink, SinkTarget& target);
 
+// How the user makes the target equal to the result again.
+std::string rebuild_advice(const ConnectorSink& sink);
+
 }  // namespace weir::connect

@@ -10,12 +10,12 @@
 // Each connector guarantees that the rows of a commit and its SinkProgress become visible atomically, and only if the target
 // still has the previous progress. The exception is a target that stores no progress: it may get a commit again, or a part of it.
 //
-// Errors: the writer retries those for which is_transient() is true, and stops at any other.
+// Errors: the writer retries all but those that need a decision of the user: kUnsupportedFeature, and the SQLSTATEs
+// kObjectNotInPrerequisiteState, kDuplicateTable and kInvalidParameterValue unless they come from the target.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -51,6 +51,13 @@ struct SinkCommit {
   // The sink is new, was rebuilt or has lost its state, and its result starts over with this commit. False if it resumes from the
   // offsets in the target.
   bool starts_over = false;
+  // Set if the rows are appended ones that have numbers in this series. A cluster that continues from a copy of the state gives
+  // the next rows the same numbers as the original did.
+  std::string series = {};
+  uint64_t first_number = 0;
+  bool is_retry = false;  // it has only rows that the target has rejected before
+  // Those that it rejects again are to blame, by streams::Acceptances, or because the user wants an outcome now.
+  bool blames_rows = false;
 };
 
 // A row that the target cannot store.
@@ -59,19 +66,27 @@ struct RejectedRow {
   Error error;
 };
 
-// A request that the target has rejected, and that is sent in halves instead. Positions count the copies of a commit's rows.
-struct SplitRequest {
-  uint64_t first = 0;  // the rows before it are delivered, or are dead letters
-  uint64_t count = 0;  // 0 if no request of the commit was split
+// Positions count the copies of a commit's rows.
+struct PositionRange {
+  uint64_t first = 0;
+  uint64_t count = 0;
+
+  uint64_t end() const { return first + count; }
+  friend bool operator==(const PositionRange&, const PositionRange&) = default;
 };
 
-// How far a commit has been delivered to a target that stores no progress. It outlives a connector, but not its writer.
+// How far a commit has been delivered. For a target that stores no progress it outlives a connector, but not its writer.
 struct PartialCommit {
   std::string id;
-  uint64_t rows = 0;                         // delivered or rejected
-  SplitRequest split = {};                   // the last one
-  std::map<uint64_t, RejectedRow> rejected;  // by position, until they are stored
-  uint64_t dead_letters = 0;
+  uint64_t rows = 0;  // delivered or rejected
+  // The last request that the target has rejected, and that is sent in halves instead. The rows before it are delivered or
+  // rejected. Empty if there is none.
+  PositionRange split = {};
+  std::vector<PositionRange> rejected = {};
+  uint64_t refusals = 0;      // of requests, since the target last accepted a row
+  bool has_accepted = false;  // a row, since it last rejected a request that was not a half
+  // Until then, the next request is not split or skipped, because the target may have stored it without saying so.
+  MonoTime in_doubt_until = {};
   MonoTime retry_at = {};  // the target has asked for no request before this time
 };
 
@@ -79,8 +94,11 @@ class PartialCommits {
  public:
   // That of the open commit.
   virtual PartialCommit& partial() = 0;
-  // Writes its rejected rows, which are part of `rows`, as dead letters, and then makes its `split` durable.
-  virtual runtime::Task<Result<void>> store_partial(const columnar::Batch* rows, runtime::StopToken stop) = 0;
+  // Applies on_error to some of `rows`. If it succeeds, the connector adds their positions to partial(), and continues.
+  virtual runtime::Task<Result<void>> reject(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
+                                             runtime::StopToken stop) = 0;
+  // Makes its `split` and `rejected` durable.
+  virtual runtime::Task<Result<void>> store_partial(runtime::StopToken stop) = 0;
 
  protected:
   ~PartialCommits() = default;
@@ -102,7 +120,7 @@ class SinkConnector {
   // - With a key: a key occurs once per commit. Weight 1 inserts or replaces its row, and -1 deletes it and has the old row.
   // - Otherwise: a row occurs once per commit, and its weight is the number of copies to add or remove.
   // - With SinkRows::has_states, either occurs once per call instead, and the calls take effect in their order.
-  // Returns the rows that it skipped. The writer sends them to the dead-letter topic, or stops without calling commit().
+  // Returns the rows that it skipped. The writer keeps them for another attempt, or fails without calling commit().
   virtual runtime::Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) = 0;
   // Follows the last write(), for a connector that postpones rows. If it returns true, it has skipped some of those, and
   // skipped_rows() is called for each batch, with the number of the commit's rows that precede it and its size.
@@ -112,6 +130,9 @@ class SinkConnector {
   }
   // The changes of the open commit that the target has dropped without an error.
   virtual uint64_t suppressed_changes() const { return 0; }
+  // Whether the target has accepted a row of the open commit together with those that it has rejected, or after them. Asked only
+  // if it has accepted any.
+  virtual bool has_accepted_since_refusal() const { return true; }
   virtual runtime::Task<Result<void>> commit(runtime::StopToken stop) = 0;
   // Called after each 30 seconds without a commit.
   virtual runtime::Task<void> on_idle() { co_return; }

@@ -362,7 +362,7 @@ Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statemen
   bool hides_secrets = false;
   if (!statement->unsaved && privileges_.is_restricted(queries->caller)) {
     const VisibleObjects visible = co_await privileges_.visible_objects(&queries->caller);
-    hides_secrets = !visible.own.contains(statement->name) && !visible.alterable_alerts.contains(statement->name);
+    hides_secrets = !visible.own.contains(statement->name) && !visible.alterable.contains(statement->name);
   }
   WEIR_CO_TRY(DataflowDefinition dataflow, backtest_definition(*statement, store_.objects(), queries->topics));
   std::get<alert::Definition>(dataflow.definition).console_url = context_.options.sender.console_url;

@@ -146,7 +146,7 @@ Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<R
 
 Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
   VisibleObjects visible{.is_unrestricted = !is_restricted(*caller)};
-  std::vector<std::string> alerts;
+  std::vector<std::string> outputs;
   const std::string name = caller->principal.text();
   const Names identities = co_await identities_of(caller);
   std::optional<Uuid> id;
@@ -155,9 +155,9 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
     id = co_await context_.options.authorizer->user_id(caller->principal);
   for (const ObjectEntry& entry : store_.objects().file.objects) {
     if (entry.owner == name ? is_same_user(entry.user, id) : identities.contains(entry.owner)) visible.own.insert(entry.name);
-    if (entry.kind == sql::ObjectKind::kAlert) alerts.push_back(entry.name);
+    if (entry.kind == sql::ObjectKind::kAlert || entry.kind == sql::ObjectKind::kSink) outputs.push_back(entry.name);
   }
-  visible.alterable_alerts = co_await allowed(caller, auth::Permission::kAlter, std::move(alerts));
+  visible.alterable = co_await allowed(caller, auth::Permission::kAlter, std::move(outputs));
   visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
   // Every user sees the schemas, as in PostgreSQL, and the names and columns of the system views.
   for (const auto& [reader, object] : store_.objects().catalog.all()) {

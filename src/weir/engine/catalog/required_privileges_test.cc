@@ -77,8 +77,10 @@ TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
       {"CREATE MATERIALIZED VIEW v AS SELECT * FROM dear", {"create v", "read dear", "read orders by dear"}},
       {"CREATE ALERT a AS SELECT n FROM total WHERE n > 5", {"create a", "read total"}},
       {"CREATE SINK k FROM total WITH (topic = 'out')", {"create k", "write out", "read total"}},
-      {"CREATE SINK k FROM total WITH (connector = 'postgres')", {"create k", "write k.dead", "read total"}},
-      {"CREATE SINK k FROM total WITH (connector = 'postgres', on_error = 'stop')", {"create k", "read total"}},
+      {"CREATE SINK k FROM total WITH (connector = 'postgres')", {"create k", "read total"}},
+      {"CREATE SINK k FROM total WITH (connector = 'lake', on_error = 'dead_letter')",
+       {"create k", "write k.dead", "read total"}},
+      {"ALTER ALERT empty RESEND", {"alter empty"}},
       {"CREATE OR REPLACE VIEW dear AS SELECT * FROM orders", {"create dear", "delete dear", "read orders"}},
       {"CREATE VIEW IF NOT EXISTS dear AS SELECT * FROM orders", {"create dear"}},
       {"SUBSCRIBE total", {"read total"}},
@@ -135,7 +137,7 @@ TEST(RequiredPrivileges, alert_definitions_are_hidden) {
   EXPECT_EQ((VisibleObjects{.describable = known}.filter(all).find("calls")->text.find("key")), std::string::npos);
   EXPECT_NE((VisibleObjects{.describable = known, .own = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
             std::string::npos);
-  EXPECT_NE((VisibleObjects{.describable = known, .alterable_alerts = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
+  EXPECT_NE((VisibleObjects{.describable = known, .alterable = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
             std::string::npos);
 }
 

@@ -44,7 +44,10 @@ bool VisibleObjects::can_see_definition(const sql::Object& object) const {
   if (own.contains(object.name)) return true;
   if (!object.dead_letter_topic.empty() && !describable.contains(object.dead_letter_topic)) return false;
   if (!object.late_topic.empty() && !describable.contains(object.late_topic)) return false;
-  return names_only(object, *this) && (object.kind != sql::ObjectKind::kAlert || alterable_alerts.contains(object.name));
+  // No topic stands for the receiver of these, and the errors of a sink may quote its rows.
+  const bool sends_outside = object.kind == sql::ObjectKind::kAlert ||
+                             (object.kind == sql::ObjectKind::kSink && object.topic.empty() && object.dead_letter_topic.empty());
+  return names_only(object, *this) && (!sends_outside || alterable.contains(object.name));
 }
 
 bool VisibleObjects::can_see_dependencies(const sql::Object& object, const sql::Catalog& catalog) const {

@@ -14,7 +14,7 @@ using Names = std::set<std::string, std::less<>>;
 struct VisibleObjects {
   Names describable;             // objects and topics that the user may describe
   Names own = {};                // the user's own objects, whose definitions are always visible
-  Names alterable_alerts = {};   // alerts that the user may alter; their definitions may contain API keys
+  Names alterable = {};          // alerts and sinks that the user may alter; a URL may contain an API key
   bool is_unrestricted = false;  // otherwise the unknown inputs of an invalid object count as hidden
 
   // Whether the user may read the statement that created the object.

@@ -113,7 +113,7 @@ Task<std::string> flush_sink(EngineContext* context, const RunningJob* job, std:
     while (!outbox.is_flushed() && !writer->transient_error() && is_running() && executor.now() < patience.deadline.when &&
            !patience.stop.stop_requested())
       (void)co_await runtime::sleep_until(executor, executor.now() + kSinkFlushPoll, patience.stop);
-    if (outbox.is_flushed() && !outbox.is_new()) co_return "";
+    if (outbox.is_flushed() && !outbox.is_new() && !outbox.pending_since()) co_return "";
   }
   const int64_t unsent = job->connector_sink_status(name).value_or(connect::Status()).lag_records;
   co_return unsent <= 0 ? "" : fmt::format("sink \"{}\" is dropped with rows that its target does not have: {}", name, unsent);

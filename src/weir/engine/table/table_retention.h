@@ -1,6 +1,6 @@
-// Disables retention on the topics that earlier releases created for tables without a key. Those topics inherited the broker's
-// default retention, which deletes table rows. The check runs once after each start and skips topics with explicit retention
-// settings. If a topic's name differs from its table's name, the check only logs a warning.
+// Disables retention on the topics that earlier releases created for tables without a key and for dead letters. Those topics
+// inherited the broker's default retention, which deletes rows. The check runs once after each start and skips topics with
+// explicit retention settings. If a topic's name differs from its table's name, the check only logs a warning.
 //
 // Owner: DdlExecutor, on the engine's shard. Called under the DDL lock.
 #pragma once

@@ -14,17 +14,23 @@
 namespace weir::sql {
 namespace {
 
-// Returns an empty string if a rejected row stops the sink.
-Result<std::string> bind_sink_dead_letter_topic(const SourceText& text, const CreateSinkStatement& statement) {
+// Naming a dead-letter topic is a choice of dead letters.
+Result<streams::OnRejection> bind_on_rejection(const SourceText& text, const CreateSinkStatement& statement) {
   const Option* const on_error = find_option(statement.options, "on_error");
   const Option* const topic = find_option(statement.options, "dead_letter_topic");
-  if (on_error != nullptr && on_error->value.text == "stop") {
-    if (topic == nullptr) return std::string();
+  if (on_error == nullptr) return topic == nullptr ? streams::OnRejection::kRetry : streams::OnRejection::kDeadLetter;
+  if (on_error->value.text == "dead_letter") return streams::OnRejection::kDeadLetter;
+  if (on_error->value.text != "retry" && on_error->value.text != "stop")
+    return invalid_option_value(text, *on_error, "expected retry, dead_letter or stop");
+  if (topic != nullptr) {
     return text.error_at(topic->name.at, SqlState::kInvalidParameterValue,
                          "parameter \"dead_letter_topic\" requires on_error = 'dead_letter'");
   }
-  if (on_error != nullptr && on_error->value.text != "dead_letter")
-    return invalid_option_value(text, *on_error, "expected dead_letter or stop");
+  return on_error->value.text == "stop" ? streams::OnRejection::kStop : streams::OnRejection::kRetry;
+}
+
+Result<std::string> bind_sink_dead_letter_topic(const SourceText& text, const CreateSinkStatement& statement) {
+  const Option* const topic = find_option(statement.options, "dead_letter_topic");
   std::string name = topic != nullptr ? topic->value.text : streams::default_dead_letter_topic(statement.name.text);
   if (is_topic_name(name)) return name;
   return text.error_at(topic != nullptr ? topic->value.at : statement.name.at, SqlState::kInvalidName,
@@ -39,7 +45,10 @@ Result<std::shared_ptr<streams::ConnectorSinkDefinition>> bind_connector_sink(co
   if (find_option(statement.options, "connector") == nullptr) return nullptr;
   auto sink = std::make_shared<streams::ConnectorSinkDefinition>();
   WEIR_TRY(sink->options, bind_connector_options(text, statement.options));
-  WEIR_TRY(sink->dead_letter_topic, bind_sink_dead_letter_topic(text, statement));
+  WEIR_TRY(sink->on_rejection, bind_on_rejection(text, statement));
+  if (sink->on_rejection == streams::OnRejection::kDeadLetter) {
+    WEIR_TRY(sink->dead_letter_topic, bind_sink_dead_letter_topic(text, statement));
+  }
   std::erase_if(sink->options.others, [&](const streams::ConnectorOption& option) {
     return option.name == "on_error" || option.name == "on_delete" || option.name == "dead_letter_topic" ||
            is_state_option(*find_option(statement.options, option.name));
