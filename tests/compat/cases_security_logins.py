@@ -36,8 +36,7 @@ SETTINGS = (
     "listener.name.bearer.oauthbearer.sasl.server.callback.handler.class="
     f"{_MODULES}oauthbearer.OAuthBearerValidatorCallbackHandler",
     "sasl.oauthbearer.jwks.endpoint.url=file:{keys}",
-    f"sasl.oauthbearer.expected.issuer={identity.ISSUER}",
-    f"sasl.oauthbearer.expected.audience={identity.AUDIENCE}",
+    *identity.EXPECTED_CLAIMS,
     "group.initial.rebalance.delay.ms=0",
     "offsets.topic.num.partitions=4",
 )
@@ -279,6 +278,7 @@ def security_bearer_https(t):
         "security.inter.broker.protocol=SASL_PLAINTEXT",
         "sasl.mechanism.inter.broker.protocol=OAUTHBEARER",
         f"sasl.oauthbearer.jwks.endpoint.url=https://localhost:{port + 3}/keys",
+        *identity.EXPECTED_CLAIMS,
         f"sasl.oauthbearer.token.endpoint.url=https://localhost:{port + 3}/token",
         "sasl.oauthbearer.client.credentials.client.id=node1",
         f"sasl.oauthbearer.client.credentials.client.secret={identity.SECRET}",

@@ -11,6 +11,7 @@ import time
 import urllib.parse
 
 ISSUER, AUDIENCE = "https://identity.example", "kafka"
+EXPECTED_CLAIMS = (f"sasl.oauthbearer.expected.issuer={ISSUER}", f"sasl.oauthbearer.expected.audience={AUDIENCE}")
 SECRET = "of the client"
 
 

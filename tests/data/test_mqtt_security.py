@@ -2,15 +2,17 @@
 
 import subprocess
 
+from compat import identity
 from mqtt_support import MqttTest, mosquitto_pub
+from support.node import temporary_directory
 from support.secure_node import OwnedNode
 
 
 class Security(MqttTest):
-    def start_secure(self, scheme):
+    def start_secure(self, scheme, *overrides):
         """Starts a node that requires authentication. The user "sensor" may write to the topic "allowed"."""
         listeners = ("weir.http.listener=", "weir.postgres.listener=", f"weir.mqtt.listener={scheme}://localhost:{self.port}")
-        self.node = self.new_node(*listeners, node_class=OwnedNode)
+        self.node = self.new_node(*listeners, *overrides, node_class=OwnedNode)
         self.node.require_login()
         self.node.start()
         for topic in ("allowed", "forbidden"):
@@ -53,6 +55,13 @@ class Security(MqttTest):
         self.node.start()
         for entry in ("sensor.*login.*MQTT", "login.*MQTT.*(refused|denied)", "reader.*Write.*(refused|denied)"):
             self.assertRegex(self.node.command("audit"), entry)
+
+    def test_a_connection_ends_with_its_token(self):
+        identity.make_keys(keys := self.enterContext(temporary_directory()) + "/keys.json")
+        provider = (f"sasl.oauthbearer.jwks.endpoint.url=file:{keys}", *identity.EXPECTED_CLAIMS)
+        self.start_secure("mqtt", "sasl.enabled.mechanisms=OAUTHBEARER", *provider)
+        sensor = self.connect(level=5, login=("token", identity.make_token(keys, "sensor", seconds=3)))
+        self.assertEqual(sensor.disconnect_reason(), 0x87)
 
     def test_remote_password_needs_tls(self):
         """Property: a password from a non-loopback address is rejected without TLS. Fails if that client logs in."""

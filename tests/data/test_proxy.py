@@ -188,6 +188,7 @@ class Proxy(MinioTest):
             f"listeners={listeners},SASL_PLAINTEXT://127.0.0.1:{port}",
             "sasl.enabled.mechanisms=OAUTHBEARER",
             f"sasl.oauthbearer.jwks.endpoint.url={provider.url}/keys",
+            *identity.EXPECTED_CLAIMS,
         )
         lines = [
             "security.protocol=SASL_PLAINTEXT",

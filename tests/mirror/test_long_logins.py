@@ -52,7 +52,8 @@ class LoginsTest(MirrorTest):
         identity.make_keys(keys := str(self.work / "keys"))
         provider = self.enterContext(identity.Provider(keys, seconds=8, port=free_ports(1)))
         keys_url = f"sasl.oauthbearer.jwks.endpoint.url={provider.url}/keys"
-        self.start_source("SASL_PLAINTEXT", "sasl.enabled.mechanisms=OAUTHBEARER", keys_url, "connections.max.reauth.ms=8000")
+        options = (keys_url, *identity.EXPECTED_CLAIMS, "connections.max.reauth.ms=8000")
+        self.start_source("SASL_PLAINTEXT", "sasl.enabled.mechanisms=OAUTHBEARER", *options)
         common = [
             "security.protocol=SASL_PLAINTEXT",
             "sasl.mechanism=OAUTHBEARER",

@@ -128,16 +128,16 @@ class ReleaseVersionTest(ClusterTest):
             self.assertEqual([api_versions_error(node.port, *one) for one in destinations], [code, code])
         self.assertEqual(api_versions_error(node.port + 1, "other", 2), 0)
 
-    def test_oauth_claims_can_be_required(self):
-        """Fails if a node that must verify a claim accepts a configuration without its value."""
+    def test_oauth_claims_are_required(self):
+        """Fails if a node accepts a configuration without an issuer or an audience, unless an option allows that."""
         node = self.new_node()
         file = node.work / "server.properties"
-        for claim in "audience", "issuer":
+        for claim, other in ("audience", "issuer"), ("issuer", "audience"):
             options = (
                 f"listeners=SASL_PLAINTEXT://{node.bootstrap}\nlog.dirs={node.work}/data\nsasl.enabled.mechanisms=OAUTHBEARER\n"
-                f"sasl.oauthbearer.jwks.endpoint.url=file:{node.work}/keys\nsasl.oauthbearer.allow.unverified.{claim}="
+                f"sasl.oauthbearer.jwks.endpoint.url=file:{node.work}/keys\nsasl.oauthbearer.expected.{other}=x\n"
             )
-            file.write_text(options + "false")
+            file.write_text(options)
             self.assertIn(f"requires sasl.oauthbearer.expected.{claim}", run_offline(node, "format", file).stderr)
-            file.write_text(options + "true")
+            file.write_text(options + f"sasl.oauthbearer.allow.unverified.{claim}=true")
             self.assertEqual(run_offline(node, "format", file).returncode, 0)

@@ -18,6 +18,7 @@ class RoleTest(NodeTest):
         self.node.overrides += [
             "sasl.enabled.mechanisms=SCRAM-SHA-256,OAUTHBEARER",
             f"sasl.oauthbearer.jwks.endpoint.url=file:{self.keys}",
+            *identity.EXPECTED_CLAIMS,
             "weir.oauthbearer.groups.claim=teams",
         ]
         self.node.start()

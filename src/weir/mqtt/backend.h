@@ -16,6 +16,7 @@ namespace weir::mqtt {
 struct Login {
   auth::Caller caller;
   auth::CredentialRef credential = {};
+  TimestampMs expires_at = INT64_MAX;  // of an OAuth token
 };
 
 // Reaches the brokers with the ACLs and quotas of one caller.
@@ -35,7 +36,7 @@ class Backend {
   // Errors: kSaslAuthenticationFailed for wrong credentials; kPermissionDenied if they are missing, or `stream` must not carry
   // them; kUnavailable if the client should retry.
   virtual Task<Result<Login>> log_in(const runtime::Stream* stream, std::string user, auth::Secret password) = 0;
-  // False once the user is deleted or the password has changed.
+  // False once the user is deleted, the password has changed or the token has expired.
   virtual bool is_valid(const Login& login) const = 0;
   virtual std::unique_ptr<BrokerAccess> access_for(const auth::Caller& caller) = 0;
   // Called for every message that has been stored in the Kafka topic `topic`.

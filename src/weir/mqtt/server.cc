@@ -82,7 +82,7 @@ Task<void> Server::maintain(Server* server) {
     server->reporter_.tick();
     for (const auto& [key, connection] : server->clients_) {
       if (!server->backend_.is_valid(connection->login()))
-        connection->end({Reason::kNotAuthorized, "the user was removed, or the password has changed"});
+        connection->end({Reason::kNotAuthorized, "the user was removed, the password has changed, or the token has expired"});
       if (connection->check_stalled() && server->waiting_for_memory_ > 0)
         connection->end({Reason::kServerBusy, "a large packet stopped arriving while other clients waited for memory"});
     }

@@ -128,7 +128,7 @@ TEST(Config, logins_of_a_listener) {
       "listener.name.sasl_plaintext.plain.sasl.jaas.config=a.PlainLoginModule required user_dora=\"secret\";\n"
       "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=a.OAuthBearerLoginModule required;\n"
       "listener.name.sasl_plaintext.oauthbearer.sasl.oauthbearer.expected.audience=kafka,other\n"
-      "sasl.oauthbearer.jwks.endpoint.url=https://id.corp/keys\n");
+      "sasl.oauthbearer.expected.issuer=https://id.corp\nsasl.oauthbearer.jwks.endpoint.url=https://id.corp/keys\n");
   const NodeOptions options = good(input).options;
   const server::ListenerOptions& clients = options.server.listeners[0];
   EXPECT_EQ(clients.session_max.at("PLAIN"), 1500ms);
@@ -336,6 +336,7 @@ TEST(Config, tokens_for_other_nodes) {
       "listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\n"
       "sasl.enabled.mechanisms=OAUTHBEARER\nsasl.mechanism.inter.broker.protocol=OAUTHBEARER\n"
       "sasl.oauthbearer.jwks.endpoint.url=https://id.corp/keys\nsasl.oauthbearer.token.endpoint.url=https://id.corp/token\n"
+      "sasl.oauthbearer.expected.issuer=https://id.corp\nsasl.oauthbearer.expected.audience=kafka\n"
       "sasl.oauthbearer.client.credentials.client.id=node1\n";
   EXPECT_THAT(bad(input_of(text)), ElementsAre(HasSubstr("sasl.oauthbearer.client.credentials.client.secret")));
   const NodeOptions options =

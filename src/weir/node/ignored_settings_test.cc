@@ -64,7 +64,7 @@ TEST(IgnoredSettings, reports_each_option_for_the_wrong_listener) {
 TEST(IgnoredSettings, applies_the_overrides_of_a_listener) {
   const std::string base =
       "listeners=SASL_SSL://localhost:9092\nsasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=https://id/"
-      "keys\n";
+      "keys\nsasl.oauthbearer.expected.issuer=https://id\nsasl.oauthbearer.expected.audience=kafka\n";
   const Configuration chosen = audited_file(base +
                                             "listener.name.sasl_ssl.oauthbearer.sasl.oauthbearer.clock.skew.seconds=5\n"
                                             "listener.name.sasl_ssl.ssl.enabled.protocols=TLSv1.3\n");

@@ -1,5 +1,7 @@
 #include "weir/pgwire/session.h"
 
+#include <algorithm>
+
 #include "weir/base/sql_state.h"
 #include "weir/sql/session_time_zone.h"
 
@@ -10,11 +12,14 @@ namespace {
 constexpr Duration kDisconnectGrace = 1s;
 // How long a terminated session may take to send its FATAL error to a client that does not read.
 constexpr Duration kFatalSendTimeout = 1s;
+// The wall clock may be set while a session waits for the expiry of its token.
+constexpr std::chrono::milliseconds kTokenCheckIntervalMax = 60s;
 
 sql::SessionActivity activity_of(const SessionStart& start, int64_t now_us) {
-  const bool has_address = !start.caller.is_owner && start.client_port != 0;
+  const bool is_owner_socket = start.is_authenticated && start.caller.is_owner;
+  const bool has_address = !is_owner_socket && start.client_port != 0;
   return {.user = start.user,
-          .is_node_owner = start.caller.is_owner,
+          .is_node_owner = is_owner_socket,
           .client_address = has_address ? start.caller.host : "",
           .client_port = has_address ? start.client_port : -1,
           .backend_start_us = now_us};
@@ -44,6 +49,7 @@ Task<void> Session::serve() {
   watcher_tasks_.spawn(&Session::watch, this, connection_.watch());
   const Result<void> started = complete_startup();
   if (!started) terminate(started.error());
+  if (start_.token_expires_at) watcher_tasks_.spawn(&Session::end_with_token, this, *start_.token_expires_at);
   if (started) co_await handle_messages();
   if (fatal_error_) {
     out_.report("FATAL", *fatal_error_);
@@ -101,6 +107,16 @@ Task<void> Session::watch(Session* session, Task<bool> input_ends) {
   const bool is_orderly = co_await std::move(input_ends);
   co_await close_after(&session->environment_.executor, &session->connection_, is_orderly ? kDisconnectGrace : 0s);
   session->calls_.cancel_all();
+}
+
+Task<void> Session::end_with_token(Session* session, TimestampMs expires_at) {
+  runtime::Environment& environment = session->environment_;
+  for (TimestampMs now = environment.clock.wall_ms(); now < expires_at; now = environment.clock.wall_ms()) {
+    const MonoTime next =
+        environment.executor.now() + std::min(std::chrono::milliseconds(expires_at - now), kTokenCheckIntervalMax);
+    if (!co_await runtime::sleep_until(environment.executor, next, session->stop_source_.token())) co_return;
+  }
+  session->terminate(Error(SqlState::kAdminShutdown, "terminating connection because the token has expired"));
 }
 
 void Session::on_signal(sql::SessionSignal signal) {

@@ -118,6 +118,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Result<void> complete_startup();
   Task<void> handle_messages();
   static Task<void> watch(Session* session, Task<bool> input_ends);
+  static Task<void> end_with_token(Session* session, TimestampMs expires_at);
   void on_signal(sql::SessionSignal signal) override;
   void terminate(Error reason);
   void begin_statement();

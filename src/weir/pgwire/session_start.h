@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,6 +18,7 @@ struct SessionStart {
   bool is_superuser = true;       // may alter the cluster
   uint16_t client_port = 0;
   std::vector<std::pair<std::string, std::string>> parameters = {};  // in the client's order, without protocol options
+  std::optional<TimestampMs> token_expires_at = {};                  // the session ends then
 
   // The user for a FairSemaphore. A name that the client was free to choose does not count.
   std::string pool_user() const { return is_authenticated && !caller.is_owner ? user : ""; }

@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 #include "weir/pgwire/login.h"
 #include "weir/pgwire/startup.h"
+#include "weir/runtime/peer_account.h"
 
 namespace weir::pgwire {
 namespace {
@@ -138,11 +139,31 @@ Task<Result<void>> Startup::identify_client(std::string* user) {
     caller.principal.groups = std::move(groups_);
     start_.is_authenticated = true;
     start_.is_superuser = is_owner_socket_ || access_control->is_allowed_on_cluster(caller, auth::Permission::kAlter);
+  } else if (!is_owner_socket_) {
+    WEIR_CO_TRY(caller.is_owner, co_await check_without_users(user));
   }
   start_.caller = std::move(caller);
   start_.user = *user;
   start_.client_port = connection_.stream().peer().port;
   co_return Result<void>();
+}
+
+// SCRAM does not reveal the token, so it needs no TLS.
+Task<Result<bool>> Startup::check_without_users(const std::string* user) {
+  const runtime::Stream& stream = connection_.stream();
+  if (runtime::peer_account(stream.local(), stream.peer()) == runtime::PeerAccount::kOwner) co_return true;
+  const auth::AccessToken* const token = server_.context_.access_token();
+  if (token == nullptr ||
+      (token->rules().exempts_other_accounts && runtime::is_loopback_connection(stream.local(), stream.peer())))
+    co_return false;
+  WEIR_CO_TRY(const bool is_accepted, co_await authenticate_scram(token, user));
+  if (is_accepted) co_return true;
+  const Result<void> rejected = co_await send_fatal(
+      SqlState::kInvalidPassword, ErrorCode::kSaslAuthenticationFailed,
+      fmt::format(
+          "password authentication failed for user \"{}\"\nThe password is the access token, which the server logs at startup.",
+          *user));
+  co_return fail(rejected.error());
 }
 
 Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_control, std::string* user) {
@@ -164,7 +185,7 @@ Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_contr
   if (has_token) {
     is_accepted = co_await authenticate_token(access_control->provider(), user);
   } else {
-    is_accepted = co_await authenticate_scram(access_control, user);
+    is_accepted = co_await authenticate_scram(&access_control->credentials(), user);
   }
   if (!is_accepted) co_return fail(is_accepted.error());
   access_control->audit_login({.principal = {.name = *is_accepted ? *user : ""}, .host = address}, "SQL", *is_accepted);
@@ -182,10 +203,10 @@ Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_contr
   co_return rejected;
 }
 
-Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access_control, const std::string* user) {
+Task<Result<bool>> Startup::authenticate_scram(const auth::Credentials* credentials, const std::string* user) {
   Bytes nonce(auth::kNonceBytes);
   server_.environment_.random.fill(nonce);
-  Login login(access_control->credentials(), *user, connection_.stream().channel_binding(), base64_encode(nonce));
+  Login login(*credentials, *user, connection_.stream().channel_binding(), base64_encode(nonce));
   out_.request_sasl(login.mechanisms());
   for (;;) {
     WEIR_CO_CHECK(co_await connection_.send());
@@ -206,8 +227,7 @@ Task<Result<bool>> Startup::authenticate_scram(const auth::AccessControl* access
   }
 }
 
-// The token is sent as a cleartext password, as with cloud databases, because every PostgreSQL client supports that. The session
-// outlives the token's expiry.
+// The token is sent as a cleartext password, as with cloud databases, because every PostgreSQL client supports that.
 Task<Result<bool>> Startup::authenticate_token(auth::BearerTokenValidator* provider, std::string* user) {
   out_.request_cleartext_password();
   WEIR_CO_CHECK(co_await connection_.send());
@@ -223,6 +243,7 @@ Task<Result<bool>> Startup::authenticate_token(auth::BearerTokenValidator* provi
   if (!bearer) co_return false;
   *user = std::move(bearer->user);
   groups_ = std::move(bearer->groups);
+  start_.token_expires_at = bearer->expires_at;
   co_return true;
 }
 

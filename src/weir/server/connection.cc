@@ -1,6 +1,7 @@
 #include "weir/server/connection.h"
 
 #include "weir/protocol/frame.h"
+#include "weir/runtime/peer_account.h"
 #include "weir/tls/certificate.h"
 #include "weir/tls/principal_mapper.h"
 
@@ -47,6 +48,8 @@ Connection::Connection(Services& services, const ListenerOptions& listener, std:
       connected_(services.environment.executor.now()),
       last_active_(connected_) {
   session_.is_this_node = listener.is_of_owner;
+  session_.is_other_account = services.options.guards_node_state &&
+                              runtime::peer_account(stream_.local(), stream_.peer()) == runtime::PeerAccount::kOther;
   // Who comes to a controller is a node, or lets itself be taken in.
   const bool is_for_nodes = listener.serves_controller && listener.invitations != nullptr;
   if (!listener.mechanisms.empty() || is_for_nodes) {
@@ -344,6 +347,8 @@ void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
   unanswered_.end_overdraft();
   last_active_ = services_.environment.executor.now();
   is_shrunk_ = false;
+  if (session_.login != nullptr && session_.login->has_outlived_token(last_active_))
+    answer = fail(ErrorCode::kSaslAuthenticationFailed, "the token expired during a request");
   has_last_answer_ |= !answer || answer->close_connection;
   if (answer && answer->close_connection && session_.login != nullptr && !session_.login->failure().empty())
     refusals_.say(last_active_, fmt::format("closing {}: {}", peer().text(), session_.login->failure()));

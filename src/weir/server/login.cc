@@ -89,8 +89,11 @@ Result<Login::Reply> Login::complete(auth::ExchangeStep step, const runtime::Env
   Reply reply{.message = std::move(step.reply), .principal = std::move(step.principal)};
   if (const auto most = listener_.session_max.find(mechanism_); most != listener_.session_max.end())
     reply.lifetime = most->second;
+  token_expires_.reset();
   if (step.expires_at) {
-    const Duration left = std::chrono::milliseconds(*step.expires_at - wall);
+    constexpr std::chrono::milliseconds kLifetimeMax = std::chrono::years(100);  // fits a Duration
+    const Duration left = std::min(std::chrono::milliseconds(*step.expires_at - wall), kLifetimeMax);
+    token_expires_ = environment.executor.now() + left;
     reply.lifetime = reply.lifetime == 0ms ? left : std::min(reply.lifetime, left);
   }
   expires_.reset();

@@ -65,6 +65,7 @@ class Login {
   static constexpr size_t kFrameBytesMax = 16 * 1024;  // maximum frame size before authentication
   static constexpr size_t kTokenBytesMax = 64 * 1024;  // the same limit for OAUTHBEARER, whose tokens are larger
   static constexpr Duration kReauthIntervalMin = 1s;   // minimum time between re-authentications
+  static constexpr Duration kTokenGrace = 5s;          // for the requests that are in progress when a token expires
 
   // The arguments must outlive this object. `address` is the client's address.
   Login(const ListenerOptions& listener, const auth::Credentials& credentials, LoginLimits& limits, std::string_view address)
@@ -81,6 +82,10 @@ class Login {
   // Whether the next frame is a raw SASL message without a request header.
   bool expects_raw_token() const { return phase_ == Phase::kExchange && is_raw_; }
   size_t frame_bytes_max() const;
+  // True once the token has been expired for kTokenGrace. A request that arrived earlier, such as a long Fetch, gets no response.
+  bool has_outlived_token(MonoTime now) const {
+    return phase_ == Phase::kAuthenticated && token_expires_ && now >= *token_expires_ + kTokenGrace;
+  }
   // False if the credential used to authenticate is no longer in `credentials`.
   bool is_still_valid(const auth::Credentials& credentials) const { return credential_.is_still_valid(credentials); }
 
@@ -118,6 +123,7 @@ class Login {
   std::optional<auth::Principal> principal_;
   auth::CredentialRef credential_;
   std::optional<MonoTime> expires_;
+  std::optional<MonoTime> token_expires_;
   std::optional<MonoTime> last_reauth_;
 };
 

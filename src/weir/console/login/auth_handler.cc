@@ -1,6 +1,7 @@
 #include "weir/console/login/auth_handler.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -8,6 +9,8 @@
 #include "weir/base/split.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/console/login/request_credentials.h"
+#include "weir/console/login/token_check.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
@@ -16,15 +19,12 @@ namespace {
 
 constexpr std::string_view kLoginPath = "/api/login";
 constexpr std::string_view kSignOnPath = "/api/login/oidc";
-constexpr std::string_view kKeyField = "Weir-Login";  // sent only by the console
 constexpr std::string_view kJson[] = {"application/json"};
 constexpr std::string_view kNoBody[] = {""};
 constexpr size_t kLoginBytesMax = 64 << 10;  // a token is longer than a password
 constexpr std::string_view kAuditService = "HTTP";
 constexpr std::string_view kAuditSignOn = "OIDC";
 constexpr ptrdiff_t kJwtDots = 2;  // a JWT has three parts; a ticket with its key has four or five
-
-bool is_from_console(const http::Request& request) { return request.field(kKeyField) != nullptr; }
 
 bool is_loopback(std::string_view address) {
   return address == "::1" || address.starts_with("127.") || address.starts_with("::ffff:127.");
@@ -55,24 +55,9 @@ std::string_view cookie_of(const http::Request& request) {
   return {};
 }
 
-// The credentials after "Basic " or "Bearer ", or nullopt for another scheme.
-std::optional<std::string_view> credentials_of(const http::Request& request, std::string_view scheme) {
-  const std::string* const sent = request.field("Authorization");
-  if (sent == nullptr) return std::nullopt;
-  const std::string_view text = http::trimmed(*sent);
-  const size_t space = std::min(text.find(' '), text.size());
-  if (!equals_ignore_case(text.substr(0, space), scheme)) return std::nullopt;
-  return http::trimmed(text.substr(space));
-}
-
-// The console gets no Basic challenge, because the browser would show its own password prompt.
 http::Response authentication_error(const http::Request& request, const Error& why) {
   if (why.code() != ErrorCode::kSaslAuthenticationFailed) return http::json_error(why);
-  http::Response response = http::json_error(401, why.message());
-  if (!is_from_console(request)) response.fields.push_back({"WWW-Authenticate", "Basic realm=\"weir\", charset=\"UTF-8\""});
-  response.fields.push_back({"WWW-Authenticate", "Bearer realm=\"weir\""});
-  response.fields.push_back({"Cache-Control", "no-store"});
-  return response;
+  return with_challenges(request, http::json_error(401, why.message()));
 }
 
 std::unexpected<Error> authentication_required() {
@@ -98,25 +83,53 @@ const std::string* login_field(const Result<codec::JsonValue>& body, std::string
 
 class AuthHandler::RevocableBody final : public http::BodySource {
  public:
-  RevocableBody(const AuthHandler& handler, Identity identity, std::unique_ptr<http::BodySource> source)
-      : handler_(handler), identity_(std::move(identity)), source_(std::move(source)) {}
+  // A response with `has_lines` ends with an error line.
+  RevocableBody(const AuthHandler& handler, Identity identity, std::unique_ptr<http::BodySource> source, bool has_lines)
+      : handler_(handler), identity_(std::move(identity)), source_(std::move(source)), has_lines_(has_lines) {}
 
   Task<std::string> next(runtime::StopToken gone) override {
-    if (!handler_.is_valid(identity_)) co_return "";
+    if (is_revoked_ || !handler_.is_valid(identity_)) co_return last_piece();
     std::string piece = co_await source_->next(std::move(gone));
-    if (!handler_.is_valid(identity_)) co_return "";
+    if (!piece.empty() && !handler_.is_valid(identity_)) co_return last_piece();
+    is_at_line_start_ = piece.ends_with('\n');
+    co_return piece;
+  }
+
+ private:
+  std::string last_piece() {
+    if (std::exchange(is_revoked_, true) || !has_lines_) return "";
+    return (is_at_line_start_ ? "" : "\n") + http::json_error(session_expired().error()).body;
+  }
+
+  const AuthHandler& handler_;
+  Identity identity_;
+  std::unique_ptr<http::BodySource> source_;
+  const bool has_lines_;
+  bool is_at_line_start_ = true;
+  bool is_revoked_ = false;
+};
+
+class AuthHandler::RevocableReader final : public http::BodyReader {
+ public:
+  RevocableReader(const AuthHandler& handler, const Identity& identity, http::BodyReader* reader)
+      : handler_(handler), identity_(identity), reader_(reader) {}
+
+  Task<Result<std::string>> next() override {
+    Result<std::string> piece = co_await reader_->next();
+    if (piece && !piece->empty() && !handler_.is_valid(identity_)) co_return session_expired();
     co_return piece;
   }
 
  private:
   const AuthHandler& handler_;
-  Identity identity_;
-  std::unique_ptr<http::BodySource> source_;
+  const Identity& identity_;
+  http::BodyReader* reader_;
 };
 
 AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
                          AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider,
-                         RevokedLogins* revoked, std::span<const Asset> assets, SingleSignOn* sign_on, const http::Limits& limits)
+                         RevokedLogins* revoked, std::span<const Asset> assets, SingleSignOn* sign_on, const http::Limits& limits,
+                         const auth::AccessToken* token)
     : env_(env),
       access_control_(access_control),
       inner_(inner),
@@ -128,6 +141,7 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
       admission_(env.executor, limits),
       revoked_(revoked),
       sign_on_(sign_on),
+      token_(token),
       pages_(assets, fallback_),
       public_routes_(std::move(guard), &fallback_) {
   pages_.add_routes(public_routes_);
@@ -199,6 +213,7 @@ Task<http::Response> AuthHandler::health(http::Request request) { return plain_.
 
 Task<http::Response> AuthHandler::dispatch(http::Request request) {
   if (!access_control_.requires_authentication()) {
+    if (auto rejected = reject_without_token(token_, request)) co_return std::move(*rejected);
     const Result<void> named = check_host(request);
     if (!named) co_return http::json_error(named.error());
     auth::Caller owner{.principal = {}, .host = request.peer.host, .is_owner = true};
@@ -206,9 +221,12 @@ Task<http::Response> AuthHandler::dispatch(http::Request request) {
   }
   Result<Identity> identity = co_await identify(&request);
   if (!identity) co_return authentication_error(request, identity.error());
+  RevocableReader reader(*this, *identity, request.reader);
+  if (request.reader != nullptr) request.reader = &reader;
   http::Response response = co_await admit_and_handle(identity->caller, std::move(request));
   if (response.source != nullptr) {
-    response.source = std::make_unique<RevocableBody>(*this, std::move(*identity), std::move(response.source));
+    const bool has_lines = response.content_type == "application/x-ndjson";
+    response.source = std::make_unique<RevocableBody>(*this, std::move(*identity), std::move(response.source), has_lines);
   }
   co_return response;
 }
@@ -247,13 +265,8 @@ AuthHandler::Identity AuthHandler::identity_from_token(auth::Caller caller, std:
 }
 
 Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string password, const http::Request* request) {
-  Result<auth::Principal> known = fail(ErrorCode::kSaslAuthenticationFailed);
-  if (auth::is_token_login(access_control_, user)) {
-    const auto bearer = co_await auth::check_token(*access_control_.provider(), password, env_.clock.wall_ms());
-    known = bearer ? Result<auth::Principal>(bearer->principal()) : fail(bearer.error());
-  } else {
-    known = co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), request->peer.host, request->gone);
-  }
+  Result<auth::Principal> known =
+      co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), request->peer.host, request->gone);
   auth::Caller caller{.principal = known ? std::move(*known) : auth::Principal(), .host = request->peer.host};
   access_control_.audit_login(caller, kAuditService, known.has_value());
   if (!known) co_return fail(known.error());
@@ -318,8 +331,10 @@ void AuthHandler::add_user_fields(codec::JsonWriter& json, const auth::Caller& c
 }
 
 Task<http::Response> AuthHandler::current_user(http::Request request) {
-  if (!access_control_.requires_authentication())
+  if (!access_control_.requires_authentication()) {
+    if (auto rejected = reject_without_token(token_, request)) co_return std::move(*rejected);
     co_return http::json_response("{\"user\":null,\"sees_node\":true,\"creates\":true}");
+  }
   const Result<Identity> identity = co_await identify(&request);
   if (!identity) co_return authentication_error(request, identity.error());
   codec::JsonWriter json;
@@ -335,6 +350,12 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   const std::string* const password = login_field(body, "password");
   if (user == nullptr || password == nullptr)
     co_return http::json_error(400, "invalid login request: expected {\"user\":\"NAME\",\"password\":\"...\"}");
+  if (auth::is_token_login(access_control_, *user)) {
+    const Result<Identity> bearer = co_await identity_from_provider(&request, *password);
+    if (!bearer) co_return authentication_error(request, bearer.error());
+    access_control_.audit_login(bearer->caller, kAuditService, true);
+    co_return start_session(request, bearer->caller, bearer->until);
+  }
   const Result<auth::Caller> caller = co_await check(*user, *password, &request);
   if (!caller) co_return authentication_error(request, caller.error());
   if (caller->principal.by_token) {
@@ -382,10 +403,11 @@ Task<http::Response> AuthHandler::finish_sign_on(http::Request request) {
   access_control_.audit_login(caller, kAuditSignOn, user.has_value());
   if (!user) co_return authentication_error(request, user.error());
   caller.principal.groups = user->groups;
-  co_return start_session(request, caller, user->logout_url);
+  co_return start_session(request, caller, user->until, user->logout_url);
 }
 
-http::Response AuthHandler::start_session(const http::Request& request, const auth::Caller& caller, std::string_view logout_url) {
+http::Response AuthHandler::start_session(const http::Request& request, const auth::Caller& caller, TimestampMs until_max,
+                                          std::string_view logout_url) {
   const TimestampMs now = env_.clock.wall_ms();
   const std::vector<std::string> groups = access_control_.groups_with_roles(caller.principal);
   if (!Tickets::can_hold(groups)) {
@@ -393,7 +415,7 @@ http::Response AuthHandler::start_session(const http::Request& request, const au
         403, fmt::format("the names of your groups that have roles exceed {} bytes; grant the roles to fewer groups",
                          Tickets::kGroupsBytesMax));
   }
-  const Ticket ticket = tickets_.issue(caller.principal.name, now, env_.random, groups);
+  const Ticket ticket = tickets_.issue(caller.principal.name, now, env_.random, groups, until_max);
   const bool for_console = is_from_console(request);
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
   codec::JsonWriter json;
@@ -403,7 +425,7 @@ http::Response AuthHandler::start_session(const http::Request& request, const au
   json.field("until", ticket.until).end_object();  // the former name of "expires_at"
   http::Response response = http::json_response(json.take());
   response.fields.push_back({"Cache-Control", "no-store"});
-  if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifetimeMs / 1000));
+  if (for_console) response.fields.push_back(cookie(request, ticket.text, (ticket.until - now) / 1000));
   return response;
 }
 

@@ -1,5 +1,5 @@
-// Authenticates HTTP requests and passes them to an AuthenticatedHandler. With authentication off, every caller is the node's
-// owner.
+// Authenticates HTTP requests and passes them to an AuthenticatedHandler. With authentication off, every caller that passes
+// token_check.h has the permissions of the node's owner.
 //
 // These routes are public:
 // - The console's page and scripts, /healthz and /readyz.
@@ -17,7 +17,8 @@
 //
 // Invariants:
 // - Passwords, tokens and cookies are accepted only over TLS or loopback.
-// - A streamed response ends soon after the caller's session ends.
+// - A session does not outlive the identity provider's token with which it began.
+// - A streamed request or response ends soon after the caller's session ends.
 #pragma once
 
 #include <map>
@@ -25,6 +26,7 @@
 #include <string>
 
 #include "weir/auth/access_control.h"
+#include "weir/auth/access_token.h"
 #include "weir/auth/bearer.h"
 #include "weir/auth/credential_ref.h"
 #include "weir/codec/json_writer.h"
@@ -57,7 +59,7 @@ class AuthHandler final : public http::Handler {
   AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
               AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider = nullptr,
               RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets(), SingleSignOn* sign_on = nullptr,
-              const http::Limits& limits = {});
+              const http::Limits& limits = {}, const auth::AccessToken* token = nullptr);
 
   Task<http::Response> handle(http::Request request) override;
   http::BodyRule body_rule(const http::Request& head) const override;
@@ -76,6 +78,7 @@ class AuthHandler final : public http::Handler {
     auth::CredentialRef token;  // a delegation token, which outlives a password change
   };
   class RevocableBody;
+  class RevocableReader;
   // Authenticates requests that a public route declines, such as / from a client that is not a browser.
   struct Fallback final : http::Handler {
     explicit Fallback(AuthHandler& handler) : handler(handler) {}
@@ -88,7 +91,8 @@ class AuthHandler final : public http::Handler {
   Task<http::Response> start_sign_on(http::Request request);
   Task<http::Response> finish_sign_on(http::Request request);
   Result<SingleSignOn::Browser> browser_of(const http::Request& request) const;
-  http::Response start_session(const http::Request& request, const auth::Caller& caller, std::string_view logout_url = "");
+  http::Response start_session(const http::Request& request, const auth::Caller& caller, TimestampMs until_max = INT64_MAX,
+                               std::string_view logout_url = "");
   Task<http::Response> current_user(http::Request request);
   Task<http::Response> log_out(http::Request request);
   Task<http::Response> health(http::Request request);
@@ -121,6 +125,7 @@ class AuthHandler final : public http::Handler {
   std::map<std::string, TimestampMs, std::less<>> revoked_locally_;  // the expiry time of each revoked session
   RevokedLogins* revoked_;
   SingleSignOn* sign_on_;
+  const auth::AccessToken* token_;
   Fallback fallback_{*this};
   StaticPages pages_;
   http::Router public_routes_;

@@ -252,8 +252,9 @@ TEST_F(AuthHandlerTest, accepts_a_token_as_the_password) {
   ASSERT_EQ(in.status, 200) << in.body;
   EXPECT_THAT(in.body, HasSubstr("\"user\":\"carol\""));
   const std::string ticket = codec::parse_json(in.body)->field("token")->text;
+  EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 200);
   world.run_for(61s);
-  EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 200) << "the session outlives the token";
+  EXPECT_EQ(get("/views", {{"Authorization", "Bearer " + ticket}}).status, 401) << "the session ends with the token";
 }
 
 // Property: a streamed response ends with its session. Fails if live events reach a deleted user.

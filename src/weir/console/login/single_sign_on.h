@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/time.h"
 #include "weir/runtime/task.h"
 
 namespace weir::console {
@@ -34,6 +35,7 @@ class SingleSignOn {
     std::string name;
     std::string logout_url;  // the page to open after logging out; may be empty
     std::vector<std::string> groups = {};
+    TimestampMs until = INT64_MAX;  // the session ends then at the latest
   };
 
   virtual ~SingleSignOn() = default;

@@ -1,5 +1,7 @@
 #include "weir/console/login/ticket.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -57,11 +59,11 @@ std::string Tickets::signed_part(const Claims& claims, std::string_view key) con
   return groups + base64_encode(auth::hmac(Hash::kSha256, credentials_.server_secret(), as_bytes(all)));
 }
 
-Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random& random,
-                      const std::vector<std::string>& groups) const {
+Ticket Tickets::issue(const std::string& user, TimestampMs now, runtime::Random& random, const std::vector<std::string>& groups,
+                      TimestampMs until_max) const {
   Bytes bytes(kKeyBytes);
   random.fill(bytes);
-  Ticket ticket{.text = {}, .key = base64_encode(bytes), .until = now + kLifetimeMs};
+  Ticket ticket{.text = {}, .key = base64_encode(bytes), .until = std::min(now + kLifetimeMs, until_max)};
   ticket.text = fmt::format("{}.{}.{}", in_base64(user), ticket.until, signed_part({user, ticket.until, groups}, ticket.key));
   return ticket;
 }

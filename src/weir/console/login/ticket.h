@@ -35,9 +35,9 @@ class Tickets {
   explicit Tickets(const auth::Credentials& credentials) : credentials_(credentials) {}
 
   static bool can_hold(const std::vector<std::string>& groups);
-  // The names of `groups` contain no line feed.
-  Ticket issue(const std::string& user, TimestampMs now, runtime::Random& random,
-               const std::vector<std::string>& groups = {}) const;
+  // The names of `groups` contain no line feed. The ticket expires after kLifetimeMs, or at `until_max` if that is earlier.
+  Ticket issue(const std::string& user, TimestampMs now, runtime::Random& random, const std::vector<std::string>& groups = {},
+               TimestampMs until_max = INT64_MAX) const;
 
   struct Claims {
     std::string user;

@@ -28,13 +28,16 @@ security::Operation operation_of(auth::Permission permission) {
 
 }  // namespace
 
-// A listener that accepts unsigned tokens may be less exposed than HTTP and SQL are, and a controller listener has no users.
+// A listener that accepts unsigned tokens, or those of any issuer or audience, may be less exposed than HTTP and SQL are. A
+// controller listener has no users.
 auth::BearerTokenValidator* service_token_validator(const std::vector<server::ListenerOptions>& listeners) {
-  const auto is_for_all = [](const server::ListenerOptions& one) {
-    return one.bearer != nullptr && !one.serves_controller && !one.bearer_rules->accepts_unsecured;
-  };
-  const auto found = std::ranges::find_if(listeners, is_for_all);
-  return found == listeners.end() ? nullptr : found->bearer;
+  auth::BearerTokenValidator* unverified = nullptr;
+  for (const server::ListenerOptions& one : listeners) {
+    if (one.bearer == nullptr || one.serves_controller || one.bearer_rules->accepts_unsecured) continue;
+    if (!one.bearer_rules->issuer.empty() && !one.bearer_rules->audiences.empty()) return one.bearer;
+    if (unverified == nullptr) unverified = one.bearer;
+  }
+  return unverified;
 }
 
 Task<Result<void>> BrokerAccessControl::open() {

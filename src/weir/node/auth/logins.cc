@@ -87,11 +87,12 @@ class LoginChooser {
     listener_.bearer_rules = std::make_shared<const auth::BearerRules>(std::move(rules));
   }
 
-  // Only an explicit false counts, so that a configuration from before Kafka 4.4 still starts.
+  // A provider signs the tokens of all its applications, and often of all its tenants, with the same keys.
   void check_unverified(std::string_view option, std::string_view claim) {
-    const std::string name = nearest(auth::kOauthBearer, option);
-    if (!name.empty() && number_of(settings_, name) == 0)
-      problem(name, fmt::format("{}=false requires sasl.oauthbearer.expected.{}", name, claim));
+    if (bearer_number(option) != 0) return;
+    problem(nearest(auth::kOauthBearer, kKeysUrl), fmt::format("{} on listener {} requires sasl.oauthbearer.expected.{}\n"
+                                                               "set it, or accept the tokens of any {} with {}=true",
+                                                               auth::kOauthBearer, listener_.name, claim, claim, option));
   }
 
   void choose_trust(auth::BearerRules& rules, const std::string& name, const auth::JaasEntry& entry) {

@@ -1,5 +1,7 @@
 #include "weir/node/auth/oidc_client.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
@@ -8,6 +10,9 @@
 namespace weir::node {
 
 namespace {
+
+// Some providers issue ID tokens for a few minutes, and the console cannot renew one.
+constexpr std::chrono::milliseconds kSignOnLifetimeMin = std::chrono::hours(1);
 
 std::unexpected<Error> provider_unavailable(std::string_view url, const Error& why) {
   return fail(ErrorCode::kUnavailable, fmt::format("the identity provider is unavailable: {}: {}", url,
@@ -107,6 +112,7 @@ Task<Result<OidcClient::User>> OidcClient::user_of(oauth::OidcMetadata metadata,
     WEIR_CO_TRY(userinfo, oauth::userinfo_claims(text, subject->user));
   }
   User user;
+  user.until = std::max<TimestampMs>(subject->expires_at, env_.clock.wall_ms() + kSignOnLifetimeMin.count());
   WEIR_CO_TRY(user.name, oauth::user_in_claims(needs_name ? userinfo : claims, settings_.user_claim));
   WEIR_CO_TRY(user.groups, security::groups_in_claims(needs_groups ? userinfo : claims, settings_.groups_claim));
   co_return user;

@@ -135,7 +135,10 @@ class MqttService final : public Component, mqtt::Backend {
     if (auth::is_token_login(access_control_, user)) {
       const auto bearer =
           co_await auth::check_token(*access_control_.provider(), password.reveal(), environment_.clock.wall_ms());
-      if (bearer) principal = bearer->principal();
+      if (bearer) {
+        principal = bearer->principal();
+        login.expires_at = bearer->expires_at;
+      }
     } else {
       // Read first, so that a password change during the check ends the connection.
       login.credential = mqtt_credential_of(access_control_.credentials(), user);
@@ -148,7 +151,12 @@ class MqttService final : public Component, mqtt::Backend {
   }
 
   bool is_valid(const mqtt::Login& login) const override {
-    return login.credential.is_still_valid(access_control_.credentials());
+    const auth::Credentials& credentials = access_control_.credentials();
+    const TimestampMs now = environment_.clock.wall_ms();
+    if (login.credential.kind != auth::CredentialRef::Kind::kToken)
+      return now < login.expires_at && login.credential.is_still_valid(credentials);
+    const std::optional<auth::TokenLogin> token = credentials.token(login.credential.name);  // it may have been renewed
+    return token && now < token->expires_at;
   }
 
   std::unique_ptr<mqtt::BrokerAccess> access_for(const auth::Caller& caller) override {
