@@ -1,6 +1,7 @@
 """Roles give the same permissions to Kafka, SQL and HTTP clients, whether they log in with a password or with a token."""
 
 import base64
+import http.client
 import json
 import subprocess
 import sys
@@ -12,7 +13,7 @@ from compat import identity
 from support.node import NodeTest, temporary_directory
 from support.secure_node import AuthenticatingNode
 from support.server import PSQL, ROOT
-from support.waiting import WAIT_SECONDS
+from support.waiting import WAIT_SECONDS, Failure
 
 sys.path.append(str(ROOT / "tests/compat"))
 
@@ -26,6 +27,7 @@ DENY, ALLOW = 2, 3
 TOPIC_DENIED, CLUSTER_DENIED, INVALID_PRINCIPAL_TYPE = 29, 31, 67
 TOPICS = ("billing.bills", "billing.salaries", "orders")
 PASSWORD = "secret"
+TOKEN_SECONDS = 5
 # Everybody may read billing.salaries, but the role denies it.
 OF_MEMBERS, OF_OTHERS = {"billing.bills"}, {"billing.salaries"}
 
@@ -121,6 +123,7 @@ class RoleLogins(NodeTest):
         self.node.overrides += [
             "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,OAUTHBEARER",
             f"sasl.oauthbearer.jwks.endpoint.url=file:{self.keys}",
+            *identity.EXPECTED_CLAIMS,
             "delegation.token.secret.key=of the cluster",
             *overrides,
         ]
@@ -254,6 +257,84 @@ class RoleLogins(NodeTest):
         self.node.command("user", "remove", "alice")
         self.assertEqual(self.with_password("alice").reads_by_http(), OF_OTHERS)
         self.assertEqual(carol.reads_by_http(), OF_MEMBERS)
+
+    def acls_of(self, user):
+        acls = map(json.loads, self.node.command("acl", "list", "--json").splitlines())
+        return {(one["permission"], one["name"], one["prefix"]) for one in acls if one["principal"] == f"User:{user}"}
+
+    def test_a_new_user_inherits_no_permission(self):
+        """Fails if permissions pass to the next user of a name, if a denial is lost, or if Kafka's API deletes ACLs."""
+        self.start("super.users=User:ANONYMOUS;User:admin")
+        admin = self.with_password("admin")
+        self.node.command("acl", "deny", "ann", "read", "topic", "billing.salaries")
+        denial = {("deny", "billing.salaries", False)}
+        granted = denial | {("allow", "orders", False), ("allow", "ann", False), ("allow", "ann.", True)}
+        self.assertIn("deny ann", self.node.run("user", "add", "ann", "--read", "orders").stderr)
+        self.eventually(lambda: self.acls_of("ann"), granted)
+
+        def delete_credentials():
+            for mechanism in (1, 2):
+                self.admin.call("AlterUserScramCredentials", 0, {"Deletions": [{"Name": "ann", "Mechanism": mechanism}]})
+            self.eventually(lambda: "ann" not in self.node.command("user", "list"))
+
+        delete_credentials()
+        self.assertEqual(self.acls_of("ann"), granted)
+        self.assertRaisesRegex(Failure, "would inherit", self.node.command, "user", "add", "ann")
+        self.assertEqual(admin.http("/api/users", {"name": "ann", "password": PASSWORD})[0], 409)
+        copy = self.start_node(node_class=AuthenticatingNode)
+        self.node.command("backup", "--to", copy.work / "backup", "--no-sql")
+        copy.command("restore", copy.work / "backup", "--merge-users")
+        self.assertRaisesRegex(Failure, "would inherit", copy.command, "user", "add", "ann")
+        self.node.command("user", "add", "ann", "--keep-acls")
+        self.node.command("user", "remove", "ann")
+        self.eventually(lambda: self.acls_of("ann"), denial)
+
+        self.create_acls(acl("User:ann", READ, TOPIC, "billing.bills"))
+        self.assertEqual(self.with_password("ann").reads_by_http(), {"billing.bills"}, "an ACL may be created in advance")
+
+    def test_removing_a_user_opens_nothing(self):
+        """Fails if a topic loses its last ACL with a user, where a topic without ACLs is open to everyone."""
+        self.start("allow.everyone.if.no.acl.found=true")
+        self.node.command("user", "add", "ann", "--write", "orders", "--write", "billing.bills")
+        bob = self.with_password("bob")
+        self.node.command("user", "remove", "ann")
+        self.eventually(lambda: self.acls_of("ann"), {("deny", "orders", False)})
+        self.assertEqual(bob.reads_by_http(), OF_OTHERS)
+
+    def test_sessions_end_with_their_token(self):
+        """Fails if a session, a subscription, an upload or a waiting fetch that began with a token continues after its expiry."""
+        self.start()
+        self.node.query("CREATE TABLE billing_log (n int)", "GRANT ALL ON billing_log TO USER alice")
+        self.node.query(
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM billing_log", "GRANT SELECT ON total TO USER alice"
+        )
+        alice = Login(self, "token", identity.make_token(self.keys, "alice", seconds=TOKEN_SECONDS))
+        kafka = alice.kafka()
+        topics = [{"Topic": TOPICS[0], "Partitions": [{"Partition": 0, "PartitionMaxBytes": 1000}]}]
+        kafka.send("Fetch", 11, {"MaxWaitMs": (TOKEN_SECONDS + 6) * 1000, "MinBytes": 10**6, "Topics": topics})
+        session, psql = alice.session(), alice.psql()
+        psql.stdin.write("COPY (SUBSCRIBE total) TO STDOUT;\n")
+        psql.stdin.flush()
+
+        def begin(path, headers):
+            connection = http.client.HTTPConnection(self.node.url.removeprefix("http://"), timeout=WAIT_SECONDS)
+            self.addCleanup(connection.close)
+            connection.request("POST", path, headers={"Authorization": session.authorization} | headers)
+            return connection
+
+        subscription = begin("/api/query", {"Content-Length": "15", "Content-Type": "application/sql"})
+        subscription.send(b"SUBSCRIBE total")
+        upload = begin(f"/topics/{TOPICS[0]}", {"Content-Length": "6", "Content-Type": "application/x-ndjson"})
+        upload.send(b"{}\n")
+
+        lines = subscription.getresponse().read().decode().splitlines()
+        self.assertIn("columns", lines[0])
+        self.assertIn("the session has expired", lines[-1])
+        upload.send(b"{}\n")
+        self.assertEqual(upload.getresponse().status, 401)
+        self.assertEqual(session.http("/api/login")[0], 401)
+        self.assertIn("the token has expired", psql.communicate(timeout=WAIT_SECONDS)[0])
+        self.assertTrue(kafka.is_closed())
 
 
 if __name__ == "__main__":

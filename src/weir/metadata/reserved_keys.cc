@@ -3,6 +3,7 @@
 #include "weir/protocol/weir/balance_state.h"
 #include "weir/protocol/weir/mirror_state.h"
 #include "weir/protocol/weir/recovery_state.h"
+#include "weir/protocol/weir/removed_users.h"
 #include "weir/protocol/weir/tier_state.h"
 
 namespace weir::metadata {
@@ -20,6 +21,12 @@ constexpr ReservedKey kReservedKeys[] = {
      {.is_known = true, .needs_cluster_action = true, .survives_replace = true, .is_hidden_cluster_wide = true}},
     {kConsoleStatePrefix,
      {.is_known = true, .needs_cluster_action = true, .survives_replace = true, .is_hidden_cluster_wide = true}},
+    {kRemovedUserPrefix,
+     {.is_known = true,
+      .needs_cluster_action = true,
+      .survives_replace = true,
+      .is_hidden_cluster_wide = true,
+      .is_saved_to_tier = true}},
     {kBalanceStatePrefix, {.is_known = true, .survives_replace = true, .is_hidden_on_broker = true, .shows_value = true}},
     {kSavedValuePrefix, {.is_known = true, .survives_replace = true}},
     {kTierSaveErrorKey, {.is_known = true, .survives_replace = true, .shows_value = true}, /*is_prefix=*/false},

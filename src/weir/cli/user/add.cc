@@ -13,6 +13,7 @@
 #include "weir/codec/json_writer.h"
 #include "weir/command/client_file.h"
 #include "weir/command/data_dir.h"
+#include "weir/command/missing_permission.h"
 #include "weir/command/whole_file.h"
 
 namespace weir::cli {
@@ -27,8 +28,9 @@ usage: weir user add NAME [options]
                               (default: generate a password)
   --read TOPIC                allow reading the topic; 'orders.*' matches a prefix; repeatable
   --write TOPIC               allow writing to the topic; repeatable
-  --group GROUP               allow using the consumer group; repeatable (default with --read: all groups whose
-                              names start with NAME)
+  --group GROUP               allow using the consumer group; repeatable (default with --read: the group NAME,
+                              and those whose names start with NAME and a dot)
+  --keep-acls                 give a new user the ACLs that a removed user of that name has left
   --format FORMAT             java (default), or librdkafka for kcat -F and the clients built on that library
   --expire-tokens             when changing a password, also expire the user's delegation tokens
   {connection options}
@@ -37,6 +39,9 @@ usage: weir user add NAME [options]
 Kafka clients can use the output unchanged. If the user exists, the new password replaces the old one and the user's
 open connections are closed within a second. Delegation tokens remain valid so that applications keep running; use
 --expire-tokens if the password was compromised.
+
+ACLs that were created for the name in advance apply to a new user, and the command lists them. It fails if they belong
+to a user whose credentials were deleted with Kafka's tools.
 
 The librdkafka format refers to the CA certificate by its path; copy that file along with the output. It uses PLAIN
 over TLS, because SCRAM requires librdkafka 2.6.1 or newer.
@@ -58,6 +63,7 @@ struct UserAddArgs {
   std::vector<std::string> reads, writes, groups;
   std::string format = "java";
   bool expire_tokens = false;
+  bool keep_acls = false;
 };
 
 constexpr std::string_view kExpireHint = "expire them with kafka-delegation-tokens.sh --expire";
@@ -74,10 +80,29 @@ void report_tokens(const UserAddArgs& args, std::optional<int32_t> left) {
 
 std::vector<client::AclBinding> rules_of(const UserAddArgs& args) {
   std::vector<std::string> groups = args.groups;
-  if (groups.empty() && !args.reads.empty()) groups.push_back(args.name + "*");
+  if (groups.empty() && !args.reads.empty()) {
+    groups.push_back(args.name + ".*");
+    if (!args.name.ends_with('*')) groups.push_back(args.name);  // otherwise it would be a prefix
+  }
   std::vector<client::AclBinding> rules = consumer_acls(args.name, args.reads, groups);
   for (client::AclBinding& rule : producer_acls(args.name, args.writes)) rules.push_back(std::move(rule));
   return rules;
+}
+
+// Returns the ACLs that a new user has before the command adds any.
+Task<Result<std::vector<client::AclBinding>>> find_earlier_acls(ClientContext& context, const UserAddArgs* args) {
+  auto acls = co_await client::check_new_user(context.cluster, args->name, args->keep_acls, context.patience());
+  if (acls || acls.error().code() != ErrorCode::kAlreadyExists) co_return acls;
+  co_return fail(ErrorCode::kAlreadyExists,
+                 fmt::format("{0}\nsee weir acl list {1} and weir acl remove {1} --all; if it is the same user, add --keep-acls",
+                             acls.error().message(), command::shell_quoted(args->name)));
+}
+
+void report_earlier_acls(const std::string& user, const std::vector<client::AclBinding>& acls) {
+  if (acls.empty()) return;
+  std::string text = fmt::format("the new user {} has {} that already existed", user, counted(acls.size(), "ACL"));
+  for (const client::AclBinding& acl : acls) text += "\n" + text_of(acl);
+  command::report(text);
 }
 
 auth::Secret generate_password(runtime::Random& random) {
@@ -161,11 +186,13 @@ Task<Result<void>> add_user(ClientContext& context, UserAddArgs args) {
     WEIR_CO_CHECK(check_librdkafka_value("user name", args.name));
     WEIR_CO_CHECK(check_librdkafka_value("password", password.reveal()));
   }
+  WEIR_CO_TRY(const std::vector<client::AclBinding> earlier, co_await find_earlier_acls(context, &args));
   // Create the ACLs first: without an authorizer this fails before anything has changed.
   std::vector<client::AclBinding> rules = rules_of(args);
   if (!rules.empty()) WEIR_CO_CHECK(co_await client::create_acls(context.cluster, std::move(rules), context.patience()));
   WEIR_CO_TRY(const std::optional<int32_t> tokens_left,
               co_await client::set_password(context.cluster, args.name, password, context.patience(), args.expire_tokens));
+  report_earlier_acls(args.name, earlier);
   report_tokens(args, tokens_left);
   const LoginListener listener = co_await find_login_listener(context);
   const std::string properties = client_configuration(args, password, listener, context.state_dir);
@@ -186,6 +213,7 @@ void declare_user_add(OptionList& options, UserAddArgs& args) {
   options.texts("--group", args.groups);
   options.one_of("--format", args.format, {"java", std::string(kLibrdkafkaFormat)});
   options.flag("--expire-tokens,--end-tokens", args.expire_tokens);
+  options.flag("--keep-acls", args.keep_acls);
   options.cluster(args.cluster);
 }
 

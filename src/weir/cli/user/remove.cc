@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/acl/rule.h"
 #include "weir/cli/cluster_command.h"
 #include "weir/client/admin_users.h"
 #include "weir/codec/json_writer.h"
@@ -10,7 +11,7 @@
 namespace weir::cli {
 namespace {
 
-constexpr std::string_view kUserRemovePage = R"(weir user remove: delete a user's credentials
+constexpr std::string_view kUserRemovePage = R"(weir user remove: delete a user with its permissions
 
 usage: weir user remove NAME [options]
 
@@ -19,7 +20,8 @@ usage: weir user remove NAME [options]
 
 The user's connections are closed and delegation tokens expire within a second. Views, alerts and sinks owned by the
 user are paused until they are transferred to another user with the SQL statement REASSIGN OWNED BY alice TO bob.
-The user is removed from all roles, but keeps all other ACLs.
+The user's allow ACLs and role memberships are deleted. Deny ACLs and quotas remain, because the same name may also
+log in with an OAuth token or a certificate.
 
 example
   weir user remove alice
@@ -36,11 +38,16 @@ Task<Result<void>> remove_user(ClientContext& context, UserRemoveArgs args) {
   if (found == users.end()) {
     co_return fail(ErrorCode::kInvalidArgument, fmt::format("user \"{}\" does not exist; see weir user list", args.name));
   }
-  WEIR_CO_CHECK(co_await client::remove_user(context.cluster, *found, context.patience()));
-  if (args.cluster.json)
-    command::print_json_line(codec::JsonWriter().begin_object().field("removed", args.name).end_object());
-  else
-    fmt::print("removed user {}\n", args.name);
+  WEIR_CO_TRY(const client::RemovedUser removed, co_await client::remove_user(context.cluster, *found, context.patience()));
+  if (args.cluster.json) {
+    codec::JsonWriter json;
+    json.begin_object().field("removed", args.name).field("removed_acls", removed.permissions.size());
+    command::print_json_line(json.field("remaining_denials", removed.denials.size()).end_object());
+    co_return Result<void>();
+  }
+  fmt::print("removed user {}\n", args.name);
+  for (const client::AclBinding& acl : removed.permissions) fmt::print("removed: {}\n", text_of(acl));
+  for (const client::AclBinding& acl : removed.denials) fmt::print("remains: {}\n", text_of(acl));
   co_return Result<void>();
 }
 

@@ -10,7 +10,7 @@ usage: weir user COMMAND [options]
 
   add NAME                    create a user or change a password, and print the user's client.properties
   list                        list users
-  remove NAME                 delete a user's credentials
+  remove NAME                 delete a user with its permissions
 
 Users authenticate on SASL_SSL and SASL_PLAINTEXT listeners; see docs/security.md.
 

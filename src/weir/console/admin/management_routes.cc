@@ -31,7 +31,7 @@ constexpr ManagementRoute kManagementRoutes[] = {
     {"GET", "/api/topics/{name}/groups", get_topic_groups},
     {"DELETE", "/api/topics/{name}/records", delete_topic_records, "all, before_offset, before_time, partition"},
     {"GET", "/api/users", get_users},
-    {"POST", "/api/users", post_user, "name, password"},
+    {"POST", "/api/users", post_user, "name, password, keep_acls"},
     {"PATCH", "/api/users/{name}", patch_user, "password, expire_tokens"},
     {"DELETE", "/api/users/{name}", delete_user},
     {"GET", "/api/acls", get_acls},

@@ -80,6 +80,10 @@ ManagementResult store_scram_password(const ManagementCall* call, std::string na
   const Result<client::User> user = co_await find_scram_user(call, name);
   if (user && is_new) co_return fail(ErrorCode::kAlreadyExists, fmt::format("user \"{}\" already exists", name));
   if (!user && !(is_new && user.error().code() == ErrorCode::kNotFound)) co_return fail(user.error());
+  if (is_new) {
+    WEIR_CO_TRY(const bool keeps_acls, call->flag("keep_acls"));
+    WEIR_CO_CHECK(co_await client::check_new_user(call->cluster, name, keeps_acls, call->patience));
+  }
   WEIR_CO_TRY(
       const std::optional<int32_t> tokens,
       co_await client::set_password(call->cluster, name, auth::Secret(std::move(password)), call->patience, expires_tokens));

@@ -8,6 +8,7 @@
 #include "weir/metadata/acl_host.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/metadata_version.h"
+#include "weir/metadata/removed_users.h"
 
 namespace weir::metadata {
 namespace {
@@ -99,6 +100,7 @@ Decision<protocol::DeleteAclsResponse> delete_acls(const ControllerContext& cont
       if (removed.insert(id).second) decision.records.emplace_back(protocol::RemoveAccessControlEntryRecord{.id = id});
     }
   }
+  note_acls_removed(context.image, removed, decision.records);
   return decision;
 }
 

@@ -102,7 +102,7 @@ protocol::ListPartitionReassignmentsResponse list_partition_reassignments(
 
 // --- scram.cc ---
 // AlterUserScramCredentials: sets and deletes SCRAM credentials. Deleting a user's last credential also deletes the user's
-// delegation tokens. KIP-554, 900.
+// delegation tokens. Its ACLs remain, as in Kafka (removed_users.h). KIP-554, 900.
 
 inline constexpr int32_t kScramIterationsMin = 4096;
 inline constexpr int32_t kScramIterationsMax = 16384;

@@ -5,6 +5,7 @@
 
 #include "weir/auth/scram.h"
 #include "weir/metadata/controller/tokens.h"
+#include "weir/metadata/removed_users.h"
 
 namespace weir::metadata {
 namespace {
@@ -51,12 +52,33 @@ Uuid user_of(const ControllerContext& context, const std::string& name) {
   return context.random.uuid();
 }
 
+// A restore replaces no password, and does not add one to another user of the same name. It can be repeated.
+Result<auth::ScramKeys> restored_keys(const MetadataImage& image, auth::Hash hash, const Upsertion& upsertion) {
+  auth::ScramKeys keys{as_owned(upsertion.salt), as_owned(upsertion.weir_stored_key), as_owned(upsertion.weir_server_key),
+                       upsertion.weir_iterations};
+  if (keys.stored_key.size() != auth::digest_bytes(hash) || keys.server_key.size() != auth::digest_bytes(hash))
+    return fail(ErrorCode::kUnacceptableCredential, "the stored keys do not have the size of the mechanism's hash");
+  for (const int8_t mechanism : {int8_t{1}, int8_t{2}}) {
+    const ScramCredential* const known = image.scram.find(ScramKey{mechanism, upsertion.name});
+    if (known == nullptr) continue;
+    if (known->user != upsertion.weir_user || (mechanism == upsertion.mechanism && known->stored_key != keys.stored_key))
+      return fail(ErrorCode::kDuplicateResource, "a user of that name already exists");
+  }
+  return keys;
+}
+
 Result<MetadataRecord> credential_record(const ControllerContext& context, const Upsertion& upsertion) {
   WEIR_TRY(const auth::Hash hash, check_user(upsertion.name, upsertion.mechanism));
-  if (upsertion.iterations < kScramIterationsMin) return fail(ErrorCode::kUnacceptableCredential, "Too few iterations");
-  if (upsertion.iterations > kScramIterationsMax) return fail(ErrorCode::kUnacceptableCredential, "Too many iterations");
-  const auth::ScramKeys keys =
-      auth::keys_from_salted_password(hash, upsertion.salted_password.view(), as_owned(upsertion.salt), upsertion.iterations);
+  const bool is_restored = upsertion.weir_iterations != 0;
+  const int32_t iterations = is_restored ? upsertion.weir_iterations : upsertion.iterations;
+  if (iterations < kScramIterationsMin) return fail(ErrorCode::kUnacceptableCredential, "Too few iterations");
+  if (iterations > kScramIterationsMax) return fail(ErrorCode::kUnacceptableCredential, "Too many iterations");
+  auth::ScramKeys keys;
+  if (is_restored) {
+    WEIR_TRY(keys, restored_keys(context.image, hash, upsertion));
+  } else {
+    keys = auth::keys_from_salted_password(hash, upsertion.salted_password.view(), as_owned(upsertion.salt), iterations);
+  }
   protocol::UserScramCredentialRecord record;
   record.name = upsertion.name;
   record.mechanism = upsertion.mechanism;
@@ -64,7 +86,7 @@ Result<MetadataRecord> credential_record(const ControllerContext& context, const
   record.stored_key = SharedBytes::copy_of(keys.stored_key);
   record.server_key = SharedBytes::copy_of(keys.server_key);
   record.iterations = keys.iterations;
-  record.weir_user = user_of(context, upsertion.name);
+  record.weir_user = is_restored ? upsertion.weir_user : user_of(context, upsertion.name);
   return MetadataRecord(std::move(record));
 }
 
@@ -96,12 +118,14 @@ Decision<protocol::AlterUserScramCredentialsResponse> alter_user_scram_credentia
     add_result(removal.name, [&] { return removal_record(context.image, removal); });
     if (decision.records.size() > before && !has_other_password(context.image, removal)) {
       std::ranges::move(remove_tokens_of(context.image, removal.name), std::back_inserter(decision.records));
+      note_user_removed(context.image, removal.name, decision.records);
     }
   }
   for (const Upsertion& upsertion : request.upsertions) {
     const size_t before = decision.records.size();
     add_result(upsertion.name, [&] { return credential_record(context, upsertion); });
     if (decision.records.size() == before) continue;
+    note_user_added(context.image, upsertion.name, decision.records);
     std::vector<MetadataRecord> tokens = remove_tokens_of(context.image, upsertion.name);
     decision.response.results.back().weir_tokens_left = upsertion.weir_ends_tokens ? 0 : static_cast<int32_t>(tokens.size());
     if (upsertion.weir_ends_tokens) std::ranges::move(tokens, std::back_inserter(decision.records));

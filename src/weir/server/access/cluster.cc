@@ -182,10 +182,12 @@ bool guard(HandlerContext& context, protocol::IncrementalAlterConfigsRequest& re
   return true;
 }
 
-// Kafka leaves the user names empty here.
+// Kafka leaves the user names empty here. The stored keys are for those who may also fetch them from the metadata log.
 bool guard(HandlerContext& context, protocol::DescribeUserScramCredentialsRequest& request,
            protocol::DescribeUserScramCredentialsResponse& denied) {
-  if (context.may(Operation::kDescribe, security::kCluster)) return true;
+  if (context.may(Operation::kDescribe, security::kCluster) &&
+      (!request.weir_keys || context.may(Operation::kClusterAction, security::kCluster)))
+    return true;
   denied.error_code = kClusterDenied;
   denied.error_message.reset();
   if (!request.users) return false;

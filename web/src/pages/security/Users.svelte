@@ -63,7 +63,7 @@
     run={() => resource.change('DELETE', path)}
     {close}>
     <p>
-      The user can no longer log in and leaves all roles, and the user's views, alerts and sinks are paused. The user's other ACLs
+      The user can no longer log in, loses all permissions and roles, and the user's views, alerts and sinks are paused. Deny ACLs
       and quotas remain.
     </p>
     {#if name === login.user}<p class="warn">This is your own user. You will be logged out.</p>{/if}
@@ -82,7 +82,7 @@
     run={store}
     {close}>
     {#if dialog === 'add'}
-      <Field label="Name" hint="A new user has no permissions until an ACL grants them.">
+      <Field label="Name" hint="ACLs that already exist for this name apply to the new user.">
         <input type="text" required autocomplete="off" spellcheck="false" bind:value={name} />
       </Field>
     {/if}

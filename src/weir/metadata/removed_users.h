@@ -1,0 +1,23 @@
+// Reads and changes the marks of removed users (protocol/weir/removed_users.h). Pure.
+//
+// Invariants: a user has a mark from the deletion of its last credential until it gets another, or its last allow ACL is deleted.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "weir/metadata/image.h"
+#include "weir/metadata/records.h"
+
+namespace weir::metadata {
+
+// The sorted names.
+std::vector<std::string> removed_users(const MetadataImage& image);
+
+// These append the records that the change needs, if any. `image` is that before the change.
+void note_user_removed(const MetadataImage& image, const std::string& user, std::vector<MetadataRecord>& records);
+void note_user_added(const MetadataImage& image, const std::string& user, std::vector<MetadataRecord>& records);
+void note_acls_removed(const MetadataImage& image, const std::set<Uuid>& acls, std::vector<MetadataRecord>& records);
+
+}  // namespace weir::metadata
