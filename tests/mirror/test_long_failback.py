@@ -1,5 +1,6 @@
 """A failback restores what the former primary `a` has removed, and reports what differs from the promoted standby `b`."""
 
+import json
 import re
 
 from clients import wire
@@ -136,3 +137,51 @@ class FailbackTest(MirrorTest):
         forth.promote("--force")
         b.delete_topic("dropped")
         self.assertIn("only this cluster has dropped", Mirror(b, a, "back").command("create", "--from", b.server.bootstrap))
+
+
+class FailbackAclTest(MirrorTest):
+    def setUp(self):
+        self.a, self.b = (self.start_weir(node_class=AuthenticatingNode) for _ in range(2))
+        self.a.create_topic("events")
+
+    def grant(self, client, *users):
+        for user in users:
+            client.server.command("acl", "allow", user, "read", "topic", "events")
+
+    def revoke(self, client, user):
+        client.server.command("acl", "remove", user, "--all")
+
+    def acls(self, client):
+        acls = map(json.loads, client.server.command("acl", "list", "--json").splitlines())
+        return {f"{one['permission']} {one['principal'].removeprefix('User:')}" for one in acls}
+
+    def test_revocations_follow_without_an_option(self):
+        """Fails if a permission or a role that the standby has revoked returns, or if a new permission is copied unasked."""
+        a, b = self.a, self.b
+        self.grant(a, "kept", "revoked", "later")
+        a.server.command("acl", "allow", "member", "describe", "group", "__weir_role.finance")
+        a.server.command("acl", "allow", "local", "read", "topic", "other")
+        forth = self.create_mirror(a, b, "--acls", "--topics", "events")
+        wait(lambda: len(self.acls(b)), 4)
+        forth.promote("--force")
+        for user in ("revoked", "member"):
+            self.revoke(b, user)
+        self.grant(b, "new")
+        b.server.command("acl", "deny", "banned", "read", "topic", "events")
+        self.create_mirror(b, a, name="back")
+        wait(lambda: self.acls(a), {"allow kept", "allow later", "allow local", "deny banned"})
+        self.revoke(b, "later")
+        wait(lambda: self.acls(a), {"allow kept", "allow local", "deny banned"})
+
+    def test_separate_acls_need_a_choice(self):
+        """Fails if a permission that only the former primary has is kept or removed on a guess."""
+        a, b = self.a, self.b
+        self.grant(a, "both", "doubtful")
+        self.grant(b, "both")
+        forth = self.create_mirror(a, b)
+        forth.wait_until_equal("events")
+        forth.promote("--force")
+        Mirror(b, a, "back").fails("User:doubtful on events", "create", "--from", b.server.bootstrap)
+        self.create_mirror(b, a, "--keep-local-acls", name="back")
+        self.revoke(b, "both")
+        wait(lambda: self.acls(a), {"allow doubtful"})

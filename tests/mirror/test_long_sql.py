@@ -95,7 +95,7 @@ class LongSqlTest(MirrorTest):
         forth.promote("--force")
         set_hold(a, "true")
         b.server.command("acl", "remove", "revoked", "read", "topic", "events")
-        self.create_mirror(b, a, "--sql", "--acls", "--truncate", "--backup-dir", a.server.work / "saved", name="back")
+        self.create_mirror(b, a, "--sql", "--truncate", "--backup-dir", a.server.work / "saved", name="back")
         wait(lambda: [user in a.server.command("acl", "list") for user in ("kept", "revoked")], [True, False])
 
     def test_a_lagging_copy_keeps_its_cycle(self):

@@ -13,6 +13,7 @@ void visit_fields(auto& field, MirrorArguments& arguments) {
   field("replace", arguments.create.replaces);
   field("pause_failback", arguments.create.pauses_failback);
   field("no_sql_objects", arguments.create.has_no_sql_objects);
+  field("keep_local_acls", arguments.create.keeps_local_acls);
   field("topics", arguments.topics);
   field("force", arguments.is_forced);
 }

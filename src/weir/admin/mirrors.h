@@ -87,6 +87,7 @@ struct CreateMirrorOptions {
 
   bool pauses_failback = false;     // a new mirror that attaches topics begins paused
   bool has_no_sql_objects = false;  // so a mirror that copies SQL may replace this cluster's catalog
+  bool keeps_local_acls = false;    // a failback proceeds although the source may have revoked some of them
 };
 
 // Checks the source, stores the mirror and creates its topics. Errors: also kDuplicateResource.

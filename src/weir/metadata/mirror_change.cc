@@ -32,6 +32,7 @@ void visit_fields(auto& field, MirrorChange& change) {
   field("add", change.added_acls);
   field("remove", change.removed_acls);
   field("update", change.updates);
+  field("adopt", change.adopted_acls);
 }
 
 std::string MirrorChange::encode() const { return to_field_text(*this); }

@@ -11,12 +11,12 @@ inline constexpr int32_t kMirrorPartitionsMax = 4'900;
 
 struct MirrorChange {
   enum class Kind : uint8_t {
-    kCreate,  // `definition`, and attaches `topics`
+    kCreate,  // `definition`, and attaches `topics` and `adopted_acls`
     kUpdate,  // likewise
     kDelete,
     kSyncTopic,       // creates or updates the one of `topics`, with `partitions` and `config`
     kSetPhase,        // moves `topics` to `phase`, if their phase_epoch is current
-    kSyncAcls,        // `added_acls` and `removed_acls`
+    kSyncAcls,        // `added_acls`, `removed_acls` and `adopted_acls`
     kSavePartitions,  // `updates`; needs no mirror
     kSaveFindings,    // `config` has the text of each changed part
     kDropSqlTopic,    // deletes the one of `topics`, if its local ID is `source_id`
@@ -33,6 +33,7 @@ struct MirrorChange {
   std::vector<Acl> added_acls = {};
   std::vector<Uuid> removed_acls = {};
   std::vector<MirrorPartitionUpdate> updates = {};
+  std::vector<Uuid> adopted_acls = {};  // local ACLs that count as copied from now on
 
   std::string encode() const;
   static MirrorChange decode(std::string_view text);

@@ -36,12 +36,13 @@ usage: weir mirror create NAME --from HOST:PORT[,HOST:PORT...] [options]
   --throttle BYTES            limit per second and broker, such as 50m
   --truncate                  remove the local records that the source lacks, after saving them as a backup
   --backup-dir DIR            directory for that backup (default: NAME-truncated-TIME)
+  --keep-local-acls           at a failback, keep the permissions that the source lacks and may have revoked
   --replace                   change an existing mirror; omitted options return to their defaults
   {connection options}
   --json                      print the status as one JSON object
 
 The topics are read-only until weir mirror promote. On a former source, this command is the failback: its topics
-become read-only, and only the difference is copied.
+become read-only, and only the difference is copied. A failback copies revocations and deny ACLs even without --acls.
 
 examples
   weir mirror create old --from kafka1:9092
@@ -90,7 +91,7 @@ Task<Result<void>> write_truncation_backup(ClientContext& context, backup::Backu
 Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCreateArgs* args) {
   const client::Patience patience{Deadline::at(context.env.executor.now() + kMirrorComparisonTimeout), context.stop};
   WEIR_CO_TRY(const admin::MirrorStatus mirror, co_await admin::wait_for_comparison(context.cluster, args->name, patience));
-  backup::BackupArgs saved{.dir = args->backup_dir, .no_groups = true, .no_sql = true};
+  backup::BackupArgs saved{.dir = args->backup_dir, .no_groups = true, .no_sql = true, .no_users = true, .allow_gaps = true};
   std::vector<std::string> ranges;
   for (const admin::MirrorTopicStatus& topic : mirror.topics) {
     const bool is_attached = topic.phase == MirrorPhase::kAttached;
@@ -240,6 +241,7 @@ void declare_mirror_create(command::OptionList& options, MirrorCreateArgs& args)
   options.bytes("--throttle", args.throttle, uint64_t{1} << 40);
   const command::Option truncates = options.flag("--truncate", args.options.may_truncate);
   options.text("--backup-dir", args.backup_dir).needs(truncates);
+  options.flag("--keep-local-acls", args.options.keeps_local_acls);
   options.flag("--replace", args.options.replaces);
 }
 

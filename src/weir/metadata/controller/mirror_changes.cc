@@ -121,7 +121,14 @@ class MirrorEditor {
       return fail(ErrorCode::kPolicyViolation, supported.error().message());
     set_state(std::string(kMirrorDefinitionPrefix) + definition.name, std::move(text));
     for (const MirrorTopic& topic : change_.topics) WEIR_CHECK(attach(topic));
+    adopt_acls();
     return {};
+  }
+
+  void adopt_acls() {
+    for (const Uuid id : change_.adopted_acls) {
+      if (image().acls.contains(id)) set_state(key_of(kMirrorAclPrefix, id), change_.mirror_id.text());
+    }
   }
 
   Result<void> attach(MirrorTopic state) {
@@ -294,6 +301,7 @@ class MirrorEditor {
 
   // An equal ACL that already exists is marked only if `adopts` is set. Otherwise the mirror removes only its own ACLs.
   Result<void> sync_acls(bool adopts) {
+    adopt_acls();
     const std::map<Uuid, Acl> own = acls_of_mirror(image(), change_.mirror_id);
     for (const Uuid id : change_.removed_acls) {
       if ((!adopts && !own.contains(id)) || !image().acls.contains(id)) continue;

@@ -33,6 +33,36 @@ Task<Result<std::vector<SourceTopic>>> survey_source(SourceFactory& sources, Mir
   co_return topics;
 }
 
+Task<Result<FailbackAcls>> compare_acls(client::Cluster& source, MirrorDefinition mirror, metadata::ImageRef image,
+                                        runtime::StopToken stop) {
+  WEIR_CO_TRY(const auto acls, co_await client::describe_acls(source, client::AclFilter(), request_patience(source, stop)));
+  WEIR_CO_TRY(const auto mirrors, co_await admin::describe_mirrors(source, "", request_patience(source, stop)));
+  co_return plan_failback_acls(*image, mirror, acls, mirrors);
+}
+
+// Returns the local ACLs that a failback adopts. Errors: kPolicyViolation if a revoked permission could remain.
+Task<Result<std::vector<Uuid>>> check_failback_acls(SourceFactory& sources, MirrorDefinition mirror, metadata::ImageRef image,
+                                                    bool keeps_local, runtime::StopToken stop) {
+  if (plan_failback_acls(*image, mirror, {}, {}).doubtful.empty()) co_return std::vector<Uuid>();  // there are none to compare
+  WEIR_CO_TRY(const std::unique_ptr<Source> source, co_await sources.open(mirror, stored_source_brokers(*image, mirror)));
+  Result<FailbackAcls> plan = co_await compare_acls(source->cluster(), mirror, image, stop);
+  co_await source->cluster().shut_down();
+  if (plan && (plan->doubtful.empty() || keeps_local)) co_return std::move(plan->adopted);
+  if (plan) {
+    co_return fail(ErrorCode::kPolicyViolation,
+                   fmt::format("this cluster has permissions that the source lacks, and may have revoked: {}\n"
+                               "delete the revoked ones with weir acl remove, and add --keep-local-acls to keep the others",
+                               abbreviated(plan->doubtful)));
+  }
+  const ErrorCode code = plan.error().code();
+  const bool is_denied = code == ErrorCode::kClusterAuthorizationFailed;
+  if (code == ErrorCode::kSecurityDisabled || (is_denied && keeps_local)) co_return std::vector<Uuid>();
+  if (!is_denied) co_return fail(ErrorCode::kInvalidConfig, "cannot read the ACLs of the source: " + failure_text(plan.error()));
+  co_return fail(ErrorCode::kPolicyViolation,
+                 "cannot tell which permissions the source has revoked\n"
+                 "give the source user Describe on the cluster, or add --keep-local-acls to keep all ACLs of this cluster");
+}
+
 Result<void> check_replacement(const metadata::MetadataImage& image, const MirrorDefinition& old, const MirrorDefinition& next) {
   if (old.copies_sql && !next.copies_sql)
     return fail(ErrorCode::kPolicyViolation,
@@ -178,6 +208,11 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
   if (!old && options.pauses_failback) mirror.is_paused = mirror.is_failback;
   if (mirror.copies_sql && !(old && old->copies_sql))
     WEIR_CO_CHECK(check_local_sql(*destination_.service.image(), *topics, attached, options.has_no_sql_objects));
+  std::vector<Uuid> adopted;
+  if (!attached.empty() && destination_.has_authorizer) {
+    WEIR_CO_TRY(adopted,
+                co_await check_failback_acls(sources_, mirror, destination_.service.image(), options.keeps_local_acls, stop));
+  }
   SchemaCopier schemas(destination_, sources_);
   const Result<void> importable = co_await schemas.check(mirror, old && !old->registry.empty(), stop);
   if (!importable)
@@ -187,7 +222,13 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
     co_return fail(ErrorCode::kInvalidUpdateVersion, "the mirror has changed in the meantime");
   metadata::MirrorChange change = change_of(mirror, old ? kUpdate : kCreate);
   change.topics = std::move(attached);
-  WEIR_CO_CHECK(co_await destination_.apply(std::move(change), stop));
+  do {
+    const auto end = adopted.begin() + static_cast<ptrdiff_t>(std::min(adopted.size(), kAclsPerChangeMax));
+    change.adopted_acls.assign(adopted.begin(), end);
+    adopted.erase(adopted.begin(), end);
+    WEIR_CO_CHECK(co_await destination_.apply(std::move(change), stop));
+    change = change_of(mirror, kSyncAcls);
+  } while (!adopted.empty());
   destination_.env.log.info("mirror {}: copying from {} (cluster {})", mirror.name, mirror.bootstrap, mirror.source_cluster_id);
   co_return Result<void>();
 }

@@ -5,25 +5,14 @@
 #include <fmt/core.h>
 
 #include "weir/admin/mirror_skips.h"
-#include "weir/auth/principal.h"
-#include "weir/auth/roles.h"
 #include "weir/base/text.h"
 #include "weir/base/weir_topics.h"
-#include "weir/metadata/acl_filter.h"
-#include "weir/metadata/acl_host.h"
-#include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
-#include "weir/metadata/recoveries.h"
 
 namespace weir::mirror {
 namespace {
 
 constexpr size_t kAbbreviatedNamesMax = 10;
-constexpr size_t kAclsPerChangeMax = 2'000;
-constexpr int8_t kTopicAcl = 2;
-constexpr int8_t kGroupAcl = 3;
-constexpr int8_t kDescribeAcl = 8;
-constexpr int8_t kClusterActionAcl = 9;
 
 // The topics for each option that is not copied.
 struct SkippedOptions {
@@ -277,50 +266,6 @@ class TopicPlanner {
   SyncPlan plan_;
 };
 
-client::AclBinding binding_of(const metadata::Acl& acl) {
-  return {acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission_type};
-}
-
-bool is_supported_acl(const client::AclBinding& acl, bool has_ranges) {
-  return acl.resource_type > metadata::kAclAny && acl.resource_type <= metadata::kAclTypeMax &&
-         acl.operation > metadata::kAclAny && acl.operation <= metadata::kAclOperationMax && acl.principal.contains(':') &&
-         !acl.host.empty() && (!acl.host.contains('/') || (has_ranges && metadata::is_portable_acl_range(acl.host)));
-}
-
-bool has_principal_type(const client::AclBinding& acl, std::string_view type) {
-  return auth::Principal::parse(acl.principal).type == type;
-}
-
-// Such an ACL is always copied, because the role may have denials.
-bool is_about_role_membership(const client::AclBinding& acl) {
-  return acl.resource_type == kGroupAcl && acl.pattern_type == metadata::kPatternLiteral && acl.operation == kDescribeAcl &&
-         acl.resource.starts_with(auth::kRoleGroupPrefix);
-}
-
-// Why an ACL cannot be copied; empty if it can.
-std::string_view acl_problem(const client::AclBinding& acl, const std::vector<client::AclBinding>& unsupported_denials,
-                             bool has_ranges) {
-  if (!is_supported_acl(acl, true)) return "Weir does not support this kind of ACL";
-  if (!is_supported_acl(acl, has_ranges)) return "its host is a CIDR range; run weir cluster upgrade --release-version 4.4";
-  if (is_about_role_membership(acl)) return "";
-  const bool may_be_restricted = std::ranges::any_of(unsupported_denials, [&](const client::AclBinding& denial) {
-    return acl.permission == metadata::kAclAllow && denial.resource_type == acl.resource_type &&
-           (denial.principal == acl.principal || denial.principal == "User:*" || acl.principal == "User:*" ||
-            has_principal_type(denial, auth::kRole) || has_principal_type(acl, auth::kRole));
-  });
-  return may_be_restricted ? "a denial that cannot be copied may restrict it" : "";
-}
-
-// A denial is never excluded, because it may restrict a pattern that is copied.
-std::string_view acl_exclusion(const client::AclBinding& acl, const NameFilter& topics, const NameFilter& groups) {
-  if (acl.permission == metadata::kAclDeny || is_about_role_membership(acl)) return {};
-  if (acl.operation == kClusterActionAcl) return "ClusterAction is for the nodes of the source";
-  if (acl.pattern_type != metadata::kPatternLiteral || acl.resource == "*") return {};
-  if (acl.resource_type == kTopicAcl && !topics.matches(acl.resource)) return "the topic does not match --topics";
-  if (acl.resource_type == kGroupAcl && !groups.matches(acl.resource)) return "the group does not match --groups";
-  return {};
-}
-
 }  // namespace
 
 metadata::MirrorChange change_of(const MirrorDefinition& mirror, metadata::MirrorChange::Kind kind) {
@@ -386,81 +331,10 @@ Result<std::vector<MirrorTopic>> plan_attachments(const metadata::MetadataImage&
                   abbreviated(newer)));
 }
 
-SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
-                   const std::vector<client::AclBinding>& source) {
-  const NameFilter topics(mirror.topics);
-  const NameFilter groups(mirror.groups);
-  SyncPlan plan;
-  std::set<client::AclBinding> wanted;
-  std::set<std::string> users;
-  std::set<std::tuple<std::string, std::string_view, bool>> excluded;
-  std::vector<client::AclBinding> unsupported_denials;
-  const bool has_ranges = image.feature_level("metadata.version") >= metadata::kLevelAclRanges;
-  for (const client::AclBinding& acl : source) {
-    if (acl.permission == metadata::kAclDeny && !is_supported_acl(acl, has_ranges)) unsupported_denials.push_back(acl);
-  }
-  for (const client::AclBinding& acl : source) {
-    const std::string_view exclusion = acl_exclusion(acl, topics, groups);
-    if (const std::string_view reason = exclusion.empty() ? acl_problem(acl, unsupported_denials, has_ranges) : exclusion;
-        !reason.empty()) {
-      excluded.emplace(fmt::format("{} on {}", acl.principal, acl.resource), reason, exclusion.empty());
-      continue;
-    }
-    wanted.insert(acl);
-    if (has_principal_type(acl, auth::kRole) || has_principal_type(acl, auth::kGroup)) continue;
-    if (acl.principal != "User:*" && acl.principal != "User:ANONYMOUS") users.insert(acl.principal);
-  }
-  for (const auto& [name, reason, is_unexpected] : excluded)
-    plan.findings.skipped.push_back({"acl", name, std::string(reason), is_unexpected});
-  for (const auto& [key, credential] : image.scram) users.erase("User:" + key.user);
-  for (const std::string& user : users)
-    plan.findings.skipped.push_back({"user", user, "it has ACLs but no local user, and passwords cannot be copied", true});
-
-  std::map<Uuid, metadata::Acl> own = metadata::acls_of_mirror(image, mirror.id);
-  // The source has received the ACLs of this cluster, so one that it lacks was revoked there since.
-  const Recoveries known = own.empty() && mirror.is_failback ? metadata::all_recoveries(image) : Recoveries();
-  const bool removes_revoked = !known.empty() && known.back().has_sql_state && known.back().has_acls;
-  std::set<client::AclBinding> missing = wanted;
-  for (const auto& [id, acl] : image.acls) {
-    const client::AclBinding local = binding_of(acl);
-    // A standby with SQL changes places with its source, so an equal ACL must follow the source from now on.
-    if (!mirror.copies_sql || own.contains(id)) {
-      missing.erase(local);
-    } else if (wanted.contains(local) || !acl_exclusion(local, topics, groups).empty()) {
-      continue;
-    } else if (removes_revoked && acl.permission_type == metadata::kAclAllow) {
-      own.emplace(id, acl);
-    } else {
-      plan.findings.warnings.push_back(
-          fmt::format("an ACL of {} on {} exists only on this cluster, and is kept", local.principal, local.resource));
-    }
-  }
-  if (plan.findings.warnings.size() > 1) {
-    const size_t others = plan.findings.warnings.size() - 1;
-    plan.findings.warnings = {fmt::format("{}; so are {} more", plan.findings.warnings.front(), others)};
-  }
-  size_t count = 0;
-  const auto next = [&]() -> metadata::MirrorChange& {
-    if (count++ % kAclsPerChangeMax == 0) plan.changes.push_back(change_of(mirror, metadata::MirrorChange::Kind::kSyncAcls));
-    return plan.changes.back();
-  };
-  // Restrictions come first, in case several changes are needed.
-  for (const int8_t added : {metadata::kAclDeny, metadata::kAclAllow}) {
-    for (const client::AclBinding& acl : missing) {
-      if (acl.permission != added) continue;
-      next().added_acls.push_back(
-          {acl.resource_type, acl.resource, acl.pattern_type, acl.principal, acl.host, acl.operation, added});
-    }
-    for (const auto& [id, acl] : own) {
-      if (acl.permission_type != added && !wanted.contains(binding_of(acl))) next().removed_acls.push_back(id);
-    }
-  }
-  return plan;
-}
-
 std::vector<admin::MirrorSkip> permanent_skips(const MirrorDefinition& mirror) {
   std::vector<admin::MirrorSkip> skipped;
-  if (!mirror.copies_acls) skipped.push_back({"acl", "all", "the mirror was created without --acls"});
+  if (!mirror.copies_acls)
+    skipped.push_back({"acl", mirror.is_failback ? "new permissions" : "all", "the mirror was created without --acls"});
   skipped.push_back({"other", "users and delegation tokens", "their secrets cannot be read"});
   skipped.push_back({"other", "quotas and broker options", "each cluster has its own"});
   skipped.push_back({"other", "group configurations", "set options such as timeouts and dead-letter topics here too"});

@@ -44,10 +44,24 @@ SyncPlan plan_topics(const metadata::ConfigContext& local, const MirrorDefinitio
 Result<std::vector<MirrorTopic>> plan_attachments(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
                                                   const std::vector<SourceTopic>& source, bool may_truncate);
 
-SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
-                   const std::vector<client::AclBinding>& source);
-
 // What the mirror never copies.
 std::vector<admin::MirrorSkip> permanent_skips(const MirrorDefinition& mirror);
+
+// --- acl_plan.cc ---
+
+inline constexpr size_t kAclsPerChangeMax = 2'000;
+
+// What a failback does with the local allow ACLs.
+struct FailbackAcls {
+  std::vector<Uuid> adopted;          // they follow the source from now on; first come those that it has revoked
+  std::vector<std::string> doubtful;  // the source lacks them, and may or may not have had them
+};
+FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                                const std::vector<client::AclBinding>& source,
+                                const std::vector<admin::MirrorStatus>& source_mirrors);
+
+// A failback without copies_acls gets only the revocations and the denials.
+SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                   const std::vector<client::AclBinding>& source);
 
 }  // namespace weir::mirror

@@ -213,7 +213,7 @@ Task<Result<void>> Synchronizer::sync_recoveries(const MirrorDefinition& mirror,
 }
 
 Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runtime::StopToken stop) {
-  if (!mirror.copies_acls) {
+  if (!mirror.copies_acls && !(mirror.is_failback && destination_.has_authorizer)) {
     acl_findings_ = {};
     co_return Result<void>();
   }
@@ -223,6 +223,8 @@ Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runti
     const ErrorCode code = acls.error().code();
     if (code != ErrorCode::kClusterAuthorizationFailed && code != ErrorCode::kSecurityDisabled)
       co_return fail(code, "cannot read the ACLs of the source: " + failure_text(acls.error()));
+    acl_findings_.warnings.clear();
+    if (code == ErrorCode::kSecurityDisabled && !mirror.copies_acls) co_return Result<void>();
     acl_findings_.warnings = {code == ErrorCode::kSecurityDisabled
                                   ? "ACLs are not updated, because the source has no authorizer"
                                   : "ACLs are not updated, because the source user lacks the permission Describe on the cluster"};
