@@ -37,10 +37,10 @@ if start secrets.log secrets.properties --data-dir secrets; then
   get_as alice:canary-of-alice /views >said/views  # another user owns the alert
   "$weir" backup --to said/backup --no-sql "${owner[@]}" >said/backup.log 2>&1
   says "a backup with the alert and its key" 0 "2 SQL objects" -- "$weir" backup --to sql-backup "${owner[@]}"
-  holds "only its owner can read the SQL files" test -z "$(find sql-backup/sql -type f -perm /077 2>&1)"
+  holds "only its owner can read the SQL files and the credentials" test -z "$(find sql-backup/sql sql-backup/access.json -type f -perm /077 2>&1)"
   sed 's/canary-typed-wrong/canary-of-alice/' wrong.properties >alice.properties
   "$weir" acl allow alice describe-configs topic '*' "${owner[@]}" >out 2>&1
-  says "a backup by another user" 0 "only a super user" -- "$weir" backup --to alice-backup --no-groups --command-config alice.properties
+  says "a backup by another user" 1 "only a super user" -- "$weir" backup --to alice-backup --no-groups --command-config alice.properties
   stop_node TERM
   cp secrets.log said/
   holds "the search finds a known secret" has_canary alice.password secrets.properties

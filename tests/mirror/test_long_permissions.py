@@ -58,3 +58,20 @@ class PermissionsTest(KafkaTest):
         node.stop()
         for path in [node.log_path, *node.work.glob("data/**/*.log")]:
             self.assertFalse(b"mirror-secret" in path.read_bytes(), path)
+
+    def test_backups_carry_acls_in_both_directions(self):
+        """Fails if a backup of Kafka fails for its passwords, or if Kafka gets a credential that it cannot import."""
+        kafka, node = self.start_kafka(is_secured=True).server, self.start_weir(node_class=AuthenticatingNode).server
+        kafka.command("user", "add", "alice", "--read", "events")
+        wait(lambda: "alice" in kafka.command("user", "list"))
+        kafka.command("backup", "--to", node.work / "of-kafka")
+        self.assertRegex(node.run("restore", node.work / "of-kafka").stderr, "users are not restored.*alice")
+        wait(lambda: node.command("acl", "list"), kafka.command("acl", "list"))
+
+        node.command("user", "add", "alice")
+        node.command("backup", "--to", node.work / "of-weir")
+        kafka.command("user", "remove", "alice")
+        wait(lambda: "alice" not in kafka.command("acl", "list") + kafka.command("user", "list"))
+        kafka.command("restore", node.work / "of-weir")
+        wait(lambda: kafka.command("acl", "list"), node.command("acl", "list"))
+        self.assertNotIn("alice", kafka.command("user", "list"))

@@ -80,12 +80,12 @@ class GroupTest(NodeTest):
         properties.write_text(node.command("user", "add", "ann"))
 
         def as_ann(*words):
-            return Node.run(node, *words, "--no-sql", "--command-config", properties).stderr
+            return Node.run(node, *words, "--no-sql", "--no-users", "--command-config", properties)
 
-        self.assertIn("permission on the cluster", as_ann("backup", node.work / "a"))
+        self.assertRaisesRegex(Failure, "permission on the cluster", as_ann, "backup", node.work / "a")
         node.command("acl", "allow", "ann", "describe-configs", "cluster")
         warning = 'group "g": its configuration is not in the backup'
-        self.assertIn(warning, as_ann("backup", node.work / "b"))
+        self.assertRaisesRegex(Failure, warning, as_ann, "backup", node.work / "b")
         self.assertIn(warning, node.command("restore", node.work / "b", "--json").replace("\\", ""))
         node.command("backup", node.work / "c", "--no-sql")
         self.assertRaisesRegex(Failure, '"alter-configs" permission on group "g"', as_ann, "restore", node.work / "c")

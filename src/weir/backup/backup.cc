@@ -7,7 +7,9 @@
 #include <cstdio>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "weir/backup/access.h"
 #include "weir/backup/groups.h"
 #include "weir/backup/manifest.h"
 #include "weir/backup/recovery_record.h"
@@ -61,6 +63,7 @@ class Backup {
       // Nothing half done stays, and no directory that was made for it.
       (void)co_await disk_.remove_all(args_.dir + "/topics");
       (void)co_await disk_.remove_all(args_.dir + "/sql");
+      (void)co_await disk_.remove(path(kAccessFile));
       (void)co_await disk_.remove(path(kChecksumName));
       (void)co_await disk_.remove(path(kUnfinishedName));
       if (made_directory_) {
@@ -70,7 +73,8 @@ class Backup {
       co_return fail(with_disk_hint(done.error()));
     }
     report_done();
-    co_return done;
+    if (manifest_.omissions.empty()) co_return done;
+    co_return fail(ErrorCode::kPolicyViolation, fmt::format("the backup is incomplete; what it contains can be restored\n{}", fmt::join(manifest_.omissions, "\n")));
   }
 
  private:
@@ -96,6 +100,7 @@ class Backup {
     }
     if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/topics"));
     if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/sql"));
+    if (is_unfinished) (void)co_await disk_.remove(path(kAccessFile));
     co_return co_await write_file_atomically(disk_, path(kUnfinishedName), to_bytes("a backup is in progress; it is incomplete until backup.json exists\n"));
   }
 
@@ -106,6 +111,8 @@ class Backup {
     manifest_.made = iso_text(context_.env.clock.wall_ms());
     for (const client::TopicPtr& topic : known) report_missing_leader(*topic);
     if (!args_.no_groups) WEIR_CO_CHECK(co_await back_up_groups(&context_, &manifest_));
+    // --topic asks for no complete list of groups.
+    if (!args_.topics.empty()) manifest_.group_warnings.append_range(std::exchange(manifest_.omissions, {}));
     // The position of a source with a connector must not be ahead of its records.
     const bool has_sql = args_.topics.empty() && !args_.no_sql;
     for (const client::TopicPtr& topic : known) {
@@ -119,6 +126,7 @@ class Backup {
     }
     const MonoTime ends_read = context_.env.executor.now();
     if (has_sql) WEIR_CO_CHECK(co_await add_sql());
+    if (args_.topics.empty() && !args_.no_users) WEIR_CO_CHECK(co_await add_access());  // later, so that it has the owners of the objects
     if (args_.tails.empty()) WEIR_CO_CHECK(co_await back_up_recoveries(&context_, &manifest_));
     if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
     keep_holding_sql_groups(manifest_);
@@ -128,6 +136,9 @@ class Backup {
     for (const auto& topic : manifest_.topics) for (const auto& one : topic.partitions) offsets_total_ += static_cast<uint64_t>(one.end - one.start);
     WEIR_CO_CHECK(co_await copy_records(true));
     WEIR_CO_CHECK(co_await copy_records(false));
+    if (!with_gaps_.empty() && !args_.allow_gaps) {
+      manifest_.omissions.push_back(fmt::format("records of {} were deleted before they were copied; raise the retention, or use --allow-gaps", counted(with_gaps_.size(), "partition")));
+    }
     std::erase_if(unstable_, [&](const UnstablePartition& one) {  // the state of a SQL job may have raised the end
       const auto topic = std::ranges::find(manifest_.topics, one.key.topic, &BackupTopic::name);
       return topic->partitions[static_cast<size_t>(one.key.index.value())].end > one.stable_end.value();
@@ -163,6 +174,18 @@ class Backup {
       warnings_.push_back(fmt::format("if topic {0}-catalog belongs to weir sql run --group {0}, its jobs cannot continue after a restore\n"
                                       "use --sql-group {0} to include them", group));
     }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> add_access() {
+    Result<Access> saved = co_await back_up_access(&context_, args_.dir, &manifest_);
+    if (!saved && saved.error().code() == ErrorCode::kCancelled) co_return fail(saved.error());
+    if (!saved) {
+      co_return fail(saved.error().with_message(fmt::format("cannot back up users, ACLs and quotas: {}\nuse --no-users to omit them", saved.error().message())));
+    }
+    access_ = std::move(*saved);
+    if (!access_.directory.has_details && !access_.directory.users.empty())
+      warnings_.emplace_back("the backup has only the names of the users, because this cluster does not export credentials");
     co_return Result<void>();
   }
 
@@ -296,8 +319,10 @@ class Backup {
     report(gap_text(gap));
     offsets_done_ += static_cast<uint64_t>(gap.next - gap.first);
     const auto mine = open.find(gap.partition);
-    if (mine == open.end() || mine->second->file != nullptr) return;
+    if (mine == open.end()) return;
     BackupPartition& partition = *mine->second->partition;
+    if (gap.first.value() < partition.end) with_gaps_.insert(gap.partition);
+    if (mine->second->file != nullptr) return;
     partition.start = std::min(gap.next.value(), partition.end);
   }
 
@@ -355,13 +380,15 @@ class Backup {
     if (!args_.tails.empty()) return;
     const uint64_t objects = manifest_.sql ? manifest_.sql->objects : 0;
     if (args_.cluster.json) {
-      fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f},\"sql_objects\":{},\"warnings\":{},\"group_configs\":{}}}\n", json_string(args_.dir), manifest_.topics.size(),
+      fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f},\"sql_objects\":{},\"warnings\":{},\"group_configs\":{},"
+                 "\"users\":{},\"acls\":{},\"quotas\":{},\"omissions\":{}}}\n", json_string(args_.dir), manifest_.topics.size(),
                  manifest_.records(), manifest_.bytes(), manifest_.groups.size(), static_cast<double>(took.count()) * 1e-9, objects,
-                 codec::JsonWriter().array(warnings_).take(), manifest_.group_configs.size());
+                 codec::JsonWriter().array(warnings_).take(), manifest_.group_configs.size(), access_.directory.users.size(), access_.acls.size(),
+                 access_.quotas.size(), codec::JsonWriter().array(manifest_.omissions).take());
       return;
     }
     fmt::print("{}: {}, {}, {}, {}{}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
-               bytes_text(static_cast<double>(manifest_.bytes())), groups_summary(manifest_),
+               bytes_text(static_cast<double>(manifest_.bytes())), groups_summary(manifest_) + access_.summary(),
                objects == 0 ? "" : ", " + counted(objects, "SQL object"), duration_text(took));
   }
 
@@ -369,7 +396,9 @@ class Backup {
   BackupArgs args_;
   runtime::Disk& disk_;
   Manifest manifest_;
+  Access access_;
   std::vector<std::string> warnings_;
+  std::set<client::PartitionKey> with_gaps_;
   std::vector<UnstablePartition> unstable_;
   std::set<client::PartitionKey> uncommitted_;
   Progress progress_;

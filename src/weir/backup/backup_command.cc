@@ -12,15 +12,18 @@ using command::run_client;
 namespace {
 
 constexpr std::string_view kBackupPage =
-    R"(weir backup: back up topics, committed offsets, and SQL objects with their state
+    R"(weir backup: back up topics, committed offsets, users, ACLs, and SQL objects with their state
 
 usage: weir backup --to DIR [options]
        weir backup --verify DIR
 
   --to DIR                    a new or empty directory for the Kafka log segments and backup.json
-  --topic NAME                back up only this topic, and no SQL objects; repeatable (default: all except internal topics)
+  --topic NAME                back up only this topic, and no SQL objects or users; repeatable (default: all
+                              except internal topics)
   --no-groups                 omit the offsets and configurations of groups
   --no-sql                    omit the SQL objects and their state
+  --no-users                  omit users, roles, ACLs and quotas
+  --allow-gaps                exit with 0 even if retention deletes records before they are copied
   --sql-group NAME            back up the objects of weir sql run --group NAME instead of those of the cluster
   --verify                    check every checksum, batch and record of a backup; does not need a cluster
 
@@ -32,9 +35,12 @@ atomic across partitions: each is copied up to its own last stable offset, so a 
 in one partition and missing from another. To avoid this, stop transactional producers and let their transactions end.
 
 Producers and consumers can otherwise keep running. The command uses only the Kafka protocol, so it works with any
-Kafka cluster. Users, ACLs, quotas and broker configuration are not included. Ctrl-C removes the partial backup.
+Kafka cluster. Broker configuration is not included, nor are the passwords of Apache Kafka.
+Ctrl-C removes the partial backup.
 
-Only a super user can back up the SQL objects of a Weir cluster. Their statements can contain passwords and keys.
+Only a super user can back up the credentials and SQL objects of a Weir cluster. Statements can contain passwords.
+
+exit codes: 0 complete, 1 failed or incomplete, 2 usage error
 
 examples
   weir backup --to /backup/2026-11-28
@@ -49,6 +55,8 @@ void declare_backup(OptionList& options, BackupArgs& args) {
   options.flag("--no-groups", args.no_groups);
   const command::Option no_sql = options.flag("--no-sql", args.no_sql);
   options.text("--sql-group", args.sql_group).excludes(no_sql).excludes(topics);
+  options.flag("--no-users", args.no_users);
+  options.flag("--allow-gaps", args.allow_gaps);
   options.flag("--verify", args.verify);
 }
 

@@ -85,9 +85,9 @@ Task<Result<std::set<std::string>>> list_configured_groups(ClientContext* contex
   request.resource_types.push_back(kGroupResourceType);
   WEIR_CO_TRY(const auto response, co_await context->cluster.call_any(std::move(request), context->patience()));
   if (response.error_code == ErrorCode::kClusterAuthorizationFailed) {
-    manifest->group_warnings.emplace_back(
+    manifest->omissions.emplace_back(
         "the backup has only the existing groups that its user may describe; listing all group configurations needs the "
-        "\"describe-configs\" permission on the cluster");
+        "\"describe-configs\" permission on the cluster; use --no-groups to omit all groups");
     co_return existing;
   }
   if (response.error_code != ErrorCode::kNone)
@@ -108,7 +108,8 @@ Task<Result<void>> back_up_group_configs(ClientContext* context, std::set<std::s
     const ErrorCode code = overrides.error().code();
     const bool is_denied = code == ErrorCode::kGroupAuthorizationFailed;
     if (!is_denied && code != ErrorCode::kInvalidRequest) co_return fail(group_config_error(name, overrides.error()));
-    manifest->group_warnings.push_back(fmt::format(
+    std::vector<std::string>& messages = is_denied ? manifest->omissions : manifest->group_warnings;
+    messages.push_back(fmt::format(
         "group \"{}\": its configuration is not in the backup: {}", name,
         is_denied ? "reading it needs the \"describe-configs\" permission on the group" : overrides.error().message()));
   }

@@ -9,7 +9,8 @@
 
 namespace weir::backup {
 
-// Sets the manifest's groups, group_configs and group_warnings. Errors: those of the cluster.
+// Sets the manifest's groups, group_configs and group_warnings, and adds what the user may not read to its omissions.
+// Errors: those of the cluster.
 Task<Result<void>> back_up_groups(ClientContext* context, Manifest* manifest);
 
 // Reduces the groups of SQL objects to the topics whose retention waits for them, and to offset 0. After a restore they hold all

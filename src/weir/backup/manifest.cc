@@ -215,6 +215,8 @@ std::string manifest_text(const Manifest& manifest) {
   }
   out += "\n  ],\n  \"group_warnings\": " + codec::JsonWriter().array(manifest.group_warnings).take();
   if (!manifest.recoveries.empty()) out += ",\n  \"recoveries\": " + configs_text({manifest.recoveries.begin(), manifest.recoveries.end()});
+  if (manifest.access_crc) out += fmt::format(",\n  \"access_crc32c\": {}", *manifest.access_crc);
+  if (!manifest.omissions.empty()) out += ",\n  \"omissions\": " + codec::JsonWriter().array(manifest.omissions).take();
   return out + (manifest.sql ? ",\n  \"sql\": " + sql_section_text(*manifest.sql) : "") + "\n}\n";
 }
 
@@ -244,6 +246,12 @@ Result<Manifest> parse_manifest(std::string_view text) {
   if (parsed->field("recoveries") != nullptr) {
     WEIR_TRY(const SavedConfigs entries, parse_configs(*parsed, "recoveries", "the recoveries"));
     manifest.recoveries = {entries.begin(), entries.end()};
+  }
+  if (parsed->field("access_crc32c") != nullptr) {
+    WEIR_TRY(manifest.access_crc, whole_of<uint32_t>(*parsed, "access_crc32c"));
+  }
+  if (const JsonValue* omissions = parsed->field("omissions")) {
+    for (const JsonValue& one : omissions->items) manifest.omissions.push_back(one.text);
   }
   if (const JsonValue* sql = parsed->field("sql")) {
     WEIR_TRY(manifest.sql, parse_sql_section(*sql));

@@ -72,6 +72,8 @@ struct Manifest {
   std::map<std::string, SavedConfigs> group_configs = {};  // the overrides, by group
   std::vector<std::string> group_warnings = {};            // about offsets and configurations that are omitted
   TextMap recoveries = {};                                 // the entries of the cluster's recoveries, as inherited()
+  std::optional<uint32_t> access_crc = {};                 // of kAccessFile, if the backup has it
+  std::vector<std::string> omissions = {};                 // what the backup lacks, although its user did not choose that
 
   uint64_t bytes() const;
   uint64_t records() const;

@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/group_requests.h"
+#include "weir/backup/access_restore.h"
 #include "weir/backup/batch_file.h"
 #include "weir/backup/existing_topics.h"
 #include "weir/backup/groups.h"
@@ -65,7 +66,8 @@ class Restore {
     WEIR_CO_TRY(manifest_, co_await read_manifest(disk_, args_.dir));
     if (const Result<void> read = co_await schemas_.prepare(&manifest_); !read) co_return fail(with_nothing_changed(read.error()));
     WEIR_CO_CHECK(choose_topics());
-    WEIR_CO_CHECK(co_await sql_.prepare());
+    if (const Result<void> read = co_await access_.prepare(); !read) co_return fail(with_nothing_changed(read.error()));
+    WEIR_CO_CHECK(co_await sql_.prepare(access_.plan().owners));
     WEIR_CO_CHECK(co_await check_target());
     if (const Result<void> checked = co_await check_everything(); !checked) co_return fail(with_nothing_changed(checked.error()));
     for (const std::string& warning : plan_.warnings) command::report_warning(warning);
@@ -74,13 +76,14 @@ class Restore {
     }
     if (args_.dry_run) {
       fmt::print("would restore {}, {}, {}, {}{}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
-                 bytes_text(static_cast<double>(manifest_.bytes())), groups_summary(manifest_), sql_summary());
+                 bytes_text(static_cast<double>(manifest_.bytes())), groups_summary(manifest_), further_summary());
       report_notes();
       report_sql();
       if (args_.overwrite && !existing_.empty()) fmt::print("would delete first: {}\n", existing_names());
       co_return Result<void>();
     }
     began_ = context_.env.executor.now();
+    WEIR_CO_CHECK(co_await access_.restore_permissions());
     WEIR_CO_CHECK(co_await schemas_.restore());
     Result<void> done;
     for (size_t i = 0; i < manifest_.topics.size() && done; ++i) done = co_await make_topic(manifest_.topics[i]);
@@ -98,6 +101,7 @@ class Restore {
     }
     done = co_await set_positions();  // first, because --resume takes a topic with its final options for finished
     for (size_t i = 0; i < manifest_.topics.size() && done; ++i) done = co_await set_options_at_the_end(manifest_.topics[i]);
+    if (done) done = co_await access_.restore_quotas();
     if (!done) {
       report(fmt::format("the restore is incomplete: the records were restored, but not all options and offsets\n{}", how_to_continue("--resume")));
       co_return done;
@@ -174,6 +178,9 @@ class Restore {
     }
     WEIR_CO_CHECK(co_await plan_groups(&context_, &manifest_, args_.overwrite));
     WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_, schemas_, sql_.has_cluster_state()}));
+    WEIR_CO_CHECK(access_.check());
+    plan_.warnings.append_range(access_.plan().warnings);
+    for (const std::string& omission : manifest_.omissions) plan_.warnings.push_back("the backup is incomplete: " + omission);
     plan_.warnings.insert(plan_.warnings.end(), manifest_.group_warnings.begin(), manifest_.group_warnings.end());
     if (std::ranges::any_of(manifest_.groups, &BackupGroup::is_share))
       plan_.notes.emplace_back("share groups resume at their start offsets: later records are delivered even if they were acknowledged, with new delivery counts");
@@ -200,7 +207,8 @@ class Restore {
   }
 
   std::string how_to_continue(std::string_view mode) const {
-    const bool has_options = !args_.topics.empty() || !args_.configs.empty() || args_.replicas || args_.no_groups || args_.no_sql || args_.no_pause;
+    const bool has_options = !args_.topics.empty() || !args_.configs.empty() || args_.replicas || args_.no_groups || args_.no_sql || args_.no_pause ||
+                             args_.no_users || args_.merge_users;
     return fmt::format("to continue, run{}: weir restore {} {}", has_options ? " with the same options" : "", args_.dir, mode);
   }
 
@@ -416,7 +424,7 @@ class Restore {
     co_return Result<void>();
   }
 
-  std::string sql_summary() const { return sql_.objects() == 0 ? "" : ", " + counted(sql_.objects(), "SQL object"); }
+  std::string further_summary() const { return access_.plan().added.summary() + (sql_.objects() == 0 ? "" : ", " + counted(sql_.objects(), "SQL object")); }
 
   void report_notes() const {
     if (args_.cluster.json) return;
@@ -434,17 +442,18 @@ class Restore {
     size_t moved = 0;
     for (const Job& job : jobs_) moved += job.map.is_identity() ? 0 : 1;
     if (args_.cluster.json) {
+      const Access& added = access_.plan().added;
       std::vector<std::string> warnings = plan_.warnings;
       warnings.insert(warnings.end(), sql_.warnings().begin(), sql_.warnings().end());
       fmt::print("{{\"restored\":{},\"topics\":{},\"records\":{},\"groups\":{},\"partitions_with_moved_offsets\":{},\"seconds\":{:.2f},"
-                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{},\"group_configs\":{},\"recovery_open\":{}}}\n", json_string(args_.dir),
+                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{},\"group_configs\":{},\"recovery_open\":{},\"users\":{},\"acls\":{},\"quotas\":{}}}\n", json_string(args_.dir),
                  manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9, sql_.objects(),
                  codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(warnings).take(), codec::JsonWriter().array(plan_.notes).take(),
-                 manifest_.group_configs.size(), sql_.is_recovery_open());
+                 manifest_.group_configs.size(), sql_.is_recovery_open(), added.directory.users.size(), added.acls.size(), added.quotas.size());
       return;
     }
     fmt::print("restored {}, {}, {}{}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
-               groups_summary(manifest_), sql_summary(), duration_text(took));
+               groups_summary(manifest_), further_summary(), duration_text(took));
     if (moved > 0) {
       fmt::print("records were renumbered in {} partition{} whose log did not start at 0 or had gaps (compaction, transactions);\n"
                  "committed offsets were adjusted so that each group resumes at the same record\n", moved, moved == 1 ? "" : "s");
@@ -455,6 +464,7 @@ class Restore {
   RestoreArgs args_;
   runtime::Disk& disk_;
   Manifest manifest_;
+  AccessRestore access_{context_, args_, manifest_};
   SqlRestore sql_{context_, args_, manifest_};
   std::map<std::string, Uuid> existing_;  // topics of the backup that were there already
   std::map<std::string, RestoreStage> stages_;  // of those topics, with --resume

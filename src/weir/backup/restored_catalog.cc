@@ -8,6 +8,7 @@
 #include "weir/auth/principal.h"
 #include "weir/auth/roles.h"
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/owners.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/local_files.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -24,7 +25,8 @@ bool affects_other_systems(const engine::Objects& objects, const engine::ObjectE
   return dataflow->connector() != nullptr || (alert != nullptr && !alert->notifications.empty());
 }
 
-void add_object_warnings(const engine::CatalogState& saved, const engine::Objects& objects, RestoredCatalog& restored) {
+void add_object_warnings(const engine::CatalogState& saved, const engine::Objects& objects, const CatalogTarget& target,
+                         RestoredCatalog& restored) {
   std::vector<std::string>& warnings = restored.warnings;
   std::set<std::string> owners;
   for (const engine::ObjectEntry& entry : objects.file.objects) {
@@ -32,7 +34,9 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
     const std::string member = engine::file_member_of(restored.catalog, entry.name);
     const std::string saved_member = engine::file_member_of(saved, entry.name);
     const engine::DataflowDefinition* const dataflow = objects.dataflow(entry.name);
-    if (!entry.owner.empty()) owners.insert(entry.owner);
+    const auto owner = target.owners.find(entry.owner);
+    if (!entry.owner.empty() && (owner == target.owners.end() || !engine::is_same_user(entry.user, owner->second)))
+      owners.insert(entry.owner);
     if (member != saved_member)
       warnings.push_back(
           fmt::format("{} now uses the files of node {}, because there is no node {}", about, member, saved_member));
@@ -55,7 +59,7 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
   }
   for (const std::string& owner : owners) {
     warnings.push_back(
-        fmt::format("objects of {} do not run until they have an owner here, because users and ACLs are not restored\n"
+        fmt::format("objects of {} do not run until they have an owner here, because their owner is not restored\n"
                     "{}",
                     owner,
                     auth::Principal::parse(owner).type == auth::kRole ? "create the role with its privileges"
@@ -75,6 +79,7 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
     entry.pause = {
         engine::Pause::Cause::kUser,
         fmt::format("paused by weir restore, because the original may still run; {} resumes it", restored.paused.back())};
+    entry.pause->awaits_choice = true;
   }
   engine::normalize_jobs(objects);
 
@@ -113,7 +118,7 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
       catalog.properties[key] = value;
   }
   WEIR_CHECK(engine::pin_local_objects(objects, target.nodes.empty() ? "" : target.nodes.front(), catalog));
-  add_object_warnings(saved, objects, restored);
+  add_object_warnings(saved, objects, target, restored);
   return restored;
 }
 

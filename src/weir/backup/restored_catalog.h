@@ -13,7 +13,8 @@ struct CatalogTarget {
   const engine::CatalogState& existing;  // it has no objects; its revision is 0 if the target has no catalog
   std::vector<std::string> nodes;        // empty for a group, whose members are unknown
   uint64_t now_ms = 0;
-  bool pauses_external = true;  // the objects that affect other systems are paused
+  bool pauses_external = true;              // the objects that affect other systems are paused
+  std::map<std::string, Uuid> owners = {};  // the users and roles that the restore brings back, with their IDs
 };
 
 struct RestoredCatalog {

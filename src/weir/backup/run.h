@@ -19,6 +19,8 @@ struct BackupArgs {
   std::vector<std::string> topics;  // none: all but internal ones
   bool no_groups = false;
   bool no_sql = false;
+  bool no_users = false;  // nor ACLs and quotas
+  bool allow_gaps = false;
   std::string sql_group;  // that of `weir sql run --group`; empty for the objects of the cluster
   bool verify = false;  // only look at the directory
   // For weir mirror create --truncate: only these partitions, each from its offset to the high watermark. No summary is printed.
@@ -31,6 +33,8 @@ struct RestoreArgs {
   std::vector<std::string> topics;  // none: all
   bool no_groups = false;
   bool no_sql = false;
+  bool no_users = false;  // nor ACLs and quotas
+  bool merge_users = false;
   bool no_pause = false;  // of the SQL objects that affect other systems
   bool overwrite = false;
   bool resume = false;
@@ -39,8 +43,8 @@ struct RestoreArgs {
   std::vector<std::string> configs;  // [TOPIC:]KEY=VALUE
 };
 
-// Writes `args.dir`. Errors: kAlreadyExists (the directory is not empty), and those of cluster and disk. After an error nothing
-// is left there.
+// Writes `args.dir`. Errors: kAlreadyExists (the directory is not empty), and those of cluster and disk. After these nothing
+// is left there. kPolicyViolation means that the backup was written, but has omissions.
 Task<Result<void>> run_backup(ClientContext& context, BackupArgs args);
 // Reads a backup and says what is in it, or what is wrong with it. Returns the exit code.
 int verify_backup(const BackupArgs& args);

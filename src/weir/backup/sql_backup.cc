@@ -103,8 +103,10 @@ Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* conte
   runtime::Disk& disk = context->env.disk;
   Result<SqlSnapshot> snapshot = co_await read_sql(context, group, dir);
   if (!snapshot && snapshot.error().code() != ErrorCode::kTopicAuthorizationFailed) co_return fail(snapshot.error());
-  if (const std::string reason = reason_for_no_objects(snapshot, group); !reason.empty())
-    co_return std::vector{"SQL objects, if any, are not included: " + reason};
+  if (const std::string reason = reason_for_no_objects(snapshot, group); !reason.empty()) {
+    manifest->omissions.push_back(fmt::format("SQL objects, if any, are not included: {}; use --no-sql to omit them", reason));
+    co_return std::vector<std::string>();
+  }
   engine::CatalogState& catalog = snapshot->catalog;
   if (catalog.objects.is_empty()) co_return std::vector<std::string>();
   BackupSql sql{.group = std::move(group), .objects = catalog.objects.objects.size()};

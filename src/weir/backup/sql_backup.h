@@ -20,7 +20,7 @@ inline constexpr std::string_view kSqlCatalogFile = "sql/catalog.json";
 bool is_topic_of_sql_group(const std::string& topic, const std::string& group);
 
 // Call it after the ends of `manifest->topics` are set, and before their records are copied. Sets Manifest::sql unless there is
-// no object, and returns what the user must know. Errors: those of read_sql().
+// no object, adds to the omissions if they cannot be read, and returns the warnings. Errors: those of read_sql().
 runtime::Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* context, std::string group, std::string dir,
                                                             Manifest* manifest);
 

@@ -79,13 +79,13 @@ void SqlRestore::warn(std::string warning) {
   if (!std::ranges::contains(plan_.warnings, warning)) plan_.warnings.push_back(std::move(warning));
 }
 
-Task<Result<void>> SqlRestore::prepare() {
+Task<Result<void>> SqlRestore::prepare(std::map<std::string, Uuid> owners) {
   if (!manifest_.sql || args_.no_sql) co_return Result<void>();
   if (!args_.topics.empty()) {
     warn("SQL objects are not restored, because --topic selects only a part of the backup");
     co_return Result<void>();
   }
-  const Result<void> planned = co_await plan();
+  const Result<void> planned = co_await plan(std::move(owners));
   if (planned || planned.error().code() == ErrorCode::kCancelled) co_return planned;
   const bool needs_super_user = planned.error().code() == ErrorCode::kTopicAuthorizationFailed && manifest_.sql->group.empty();
   // No ACL grants this, so the command must not suggest one.
@@ -94,7 +94,7 @@ Task<Result<void>> SqlRestore::prepare() {
       "cannot restore the SQL objects: {}; nothing was changed\nuse --no-sql to restore only the topics", cause.message())));
 }
 
-Task<Result<void>> SqlRestore::plan() {
+Task<Result<void>> SqlRestore::plan(std::map<std::string, Uuid> owners) {
   const BackupSql& sql = *manifest_.sql;
   WEIR_CO_TRY(const SqlSnapshot target, co_await read_sql(&context_, sql.group, ""));
   if (target.support != SqlSnapshot::Support::kSupported) {
@@ -116,6 +116,7 @@ Task<Result<void>> SqlRestore::plan() {
   WEIR_CO_TRY(const std::string text, co_await read_saved_catalog(&context_.env.disk, args_.dir, &sql));
   WEIR_CO_TRY(const engine::CatalogState saved, engine::parse_catalog(text));
   CatalogTarget options{target.catalog, {}, static_cast<uint64_t>(context_.env.clock.wall_ms()), !args_.no_pause};
+  options.owners = std::move(owners);
   for (const client::Broker& broker : context_.cluster.brokers()) {
     if (sql.group.empty()) options.nodes.push_back(std::to_string(broker.id.value()));
   }

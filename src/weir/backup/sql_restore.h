@@ -28,8 +28,8 @@ class SqlRestore {
       : context_(context), args_(args), manifest_(manifest) {}
 
   // Checks the backup and the target, and changes nothing. Errors: kAlreadyExists if the target has objects; those of
-  // verify_sql() and read_sql().
-  Task<Result<void>> prepare();
+  // verify_sql() and read_sql(). `owners` are those of AccessPlan.
+  Task<Result<void>> prepare(std::map<std::string, Uuid> owners);
   Task<Result<void>> restore(OffsetMaps offsets, RecordedRestore recorded);
 
   // The number of objects that are restored; 0 if the backup has none or they are skipped.
@@ -44,7 +44,7 @@ class SqlRestore {
   const std::vector<std::string>& warnings() const { return plan_.warnings; }
 
  private:
-  Task<Result<void>> plan();
+  Task<Result<void>> plan(std::map<std::string, Uuid> owners);
   void warn(std::string warning);
   const BackupTopic* saved_topic(Uuid id) const;
   Task<Result<void>> restore_job(uint64_t id, uint64_t origin);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/backup/access.h"
 #include "weir/backup/batch_file.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/sql_backup.h"
@@ -123,6 +124,11 @@ Task<VerifyReport> verify_topics(runtime::Environment& env, std::string dir, con
 Task<Result<VerifyReport>> verify_backup(runtime::Environment& env, std::string dir, Progress& progress) {
   WEIR_CO_TRY(const Manifest manifest, co_await read_manifest(env.disk, dir));
   VerifyReport report = co_await verify_topics(env, dir, manifest, progress);
+  for (const std::string& omission : manifest.omissions) report.findings.push_back("the backup is incomplete: " + omission);
+  if (manifest.access_crc) {
+    const Result<Access> access = co_await read_saved_access(&env.disk, dir, *manifest.access_crc);
+    if (!access) report.findings.push_back("users, ACLs and quotas: " + access.error().message());
+  }
   if (!manifest.sql) co_return report;
   const Result<void> sql = co_await verify_sql(&env.disk, dir, &*manifest.sql);
   if (!sql) report.findings.push_back("SQL objects: " + sql.error().message());

@@ -176,6 +176,7 @@ TEST(BackupSim, restores_while_batches_are_refused) {
 struct OvertakenBackup {
   std::vector<std::string> wrong;
   bool is_over = false;
+  bool is_incomplete = false;
   uint64_t records = 0;
 };
 
@@ -195,10 +196,12 @@ Task<Result<void>> back_up_and_verify(ClientContext* context, OvertakenBackup* s
   WEIR_CO_CHECK(co_await context->admin.create_topic({.name = "t", .partitions = 1}, false, patience));
   WEIR_CO_CHECK(co_await produce_numbers(&context->cluster, 0, kBackedUpRecords, patience));
   machine->spawn(&delete_step_by_step, machine->environment(), story);
-  WEIR_CO_CHECK(co_await run_backup(*context, {.dir = "/backup", .no_sql = true}));
+  const Result<void> saved = co_await run_backup(*context, {.dir = "/backup", .no_sql = true, .no_users = true});
+  story->is_incomplete = !saved && saved.error().code() == ErrorCode::kPolicyViolation;
+  if (!story->is_incomplete) WEIR_CO_CHECK(saved);
   command::Progress progress;
   WEIR_CO_TRY(const backup::VerifyReport found, co_await backup::verify_backup(context->env, "/backup", progress));
-  for (const std::string& finding : found.findings) story->wrong.push_back(finding);
+  if (found.findings.size() != (story->is_incomplete ? 1U : 0U)) story->wrong.push_back(fmt::format("{} findings", found.findings.size()));
   story->records = found.records;
   co_return Result<void>();
 }
@@ -212,7 +215,7 @@ Task<void> tell_of_overtaken(runtime::Environment env, OvertakenBackup* story, r
   story->is_over = true;
 }
 
-// Property: a backup that retention overtakes has what was left, and is whole. Fails when it ends there, or when the manifest counts
+// Property: a backup that retention overtakes has what was left, and says that it is incomplete. Fails when it ends there, or when the manifest counts
 // other records than the files have.
 TEST(BackupSim, goes_on_where_retention_was_faster) {
   uint64_t fewest = kBackedUpRecords;
@@ -227,7 +230,7 @@ TEST(BackupSim, goes_on_where_retention_was_faster) {
     machine.spawn(&tell_of_overtaken, machine.environment(), &story, &machine);
     EXPECT_TRUE(world.run_until_true([&] { return story.is_over; }, 10min));
     for (const std::string& what : story.wrong) ADD_FAILURE() << what;
-    fewest = std::min(fewest, story.records);
+    if (story.is_incomplete) fewest = std::min(fewest, story.records);
   }
   EXPECT_LT(fewest, static_cast<uint64_t>(kBackedUpRecords)) << "retention was never faster";
 }

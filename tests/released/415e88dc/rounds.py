@@ -32,7 +32,7 @@ def change_events(round_):
 
 
 def grant_access(node):
-    """Neither a backup nor a mirror has the users, and a backup lacks the permissions too."""
+    """Neither a backup of 0.5.0 nor a mirror has the users, and the backup lacks the permissions too."""
     for user in USERS:
         node.add_user(user)
     for statement in GRANTS:

@@ -30,6 +30,7 @@ lists what it cannot restore. The original cluster must be stopped, and can neve
   --read-only                 for a drill beside the original cluster: neither this command nor the restored cluster
                               ever writes to the object store
   --keep-expired              set retention.ms=-1 on all tiered topics
+  --allow-losses              restore even if segments or manifests are missing or corrupt
   --cluster-id ID             the cluster, if the location has several
   --endpoint URL              an S3-compatible server (default: AWS_ENDPOINT_URL, or Amazon S3)
   --region NAME               the region of the bucket (default: AWS_REGION, or us-east-1)
@@ -53,6 +54,7 @@ struct TierRestoreArgs {
   bool is_dry_run = false;
   bool is_read_only = false;
   bool keeps_expired = false;
+  bool allows_losses = false;
 };
 
 std::unexpected<Error> original_is_running() {
@@ -73,6 +75,20 @@ Task<Result<void>> confirm_original_stopped(tier::ClusterStore& store, const tie
     if (current.writer != saved.writer) co_return original_is_running();
   }
   co_return Result<void>();
+}
+
+// A new partition has no manifest, and has lost nothing.
+Result<void> check_tier_losses(const TierRestorePlan& plan) {
+  std::vector<std::string> damaged;
+  for (const tier::StoredPartition& one : plan.partitions) {
+    const bool is_restored = plan.image.partition(one.topic_id, one.index) != nullptr;
+    if (is_restored && (!one.is_readable || (one.segments > 0 && !one.damage.empty()))) damaged.push_back(one.name());
+  }
+  if (damaged.empty()) return {};
+  return fail(ErrorCode::kPolicyViolation,
+              fmt::format("objects of {} are missing or corrupt; nothing was changed\n"
+                          "see weir tier check, and weir tier repair for manifests; or add --allow-losses to restore the rest",
+                          fmt::join(damaged, ", ")));
 }
 
 // The content stays, so that the restore can be repeated. A repetition then fences this one too.
@@ -145,6 +161,7 @@ Task<Result<int>> run_tier_restore(tier::ClusterStore& store, const node::NodeOp
   if (takes_over) WEIR_CO_CHECK(co_await confirm_original_stopped(store, plan.saved));
   WEIR_CO_TRY(plan.partitions, co_await tier::survey_partitions(store, plan.saved, plan.saved_image, tier::SurveyDepth::kNames));
   WEIR_CO_CHECK(node::plan_restored_node(plan, env));
+  if (!args.allows_losses) WEIR_CO_CHECK(check_tier_losses(plan));
   if (!args.is_dry_run) WEIR_CO_CHECK(co_await directory.prepare());
   if (takes_over) WEIR_CO_CHECK(co_await take_over_objects(store, plan));
   node::plan_restored_offsets(plan, env.clock.wall_ms());
@@ -175,6 +192,7 @@ void declare_tier_restore(OptionList& options, TierRestoreArgs& args) {
   options.flag("--dry-run", args.is_dry_run);
   options.flag("--read-only", args.is_read_only);
   options.flag("--keep-expired", args.keeps_expired);
+  options.flag("--allow-losses", args.allows_losses);
 }
 
 int start_tier_restore(const TierRestoreArgs& args) {
