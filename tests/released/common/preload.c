@@ -5,6 +5,9 @@
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <linux/inet_diag.h>
+#include <linux/netlink.h>
+#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -44,12 +47,17 @@ int clock_gettime(clockid_t clock, struct timespec* time) {
   return result;
 }
 
+static uint16_t translated(uint16_t port, const uint16_t* from, const uint16_t* to) {
+  for (int i = 0; i < port_count; ++i) {
+    if (port == from[i]) return to[i];
+  }
+  return port;
+}
+
 // The port has the same offset in IPv4 and IPv6 addresses.
 static void translate(struct sockaddr_in* address, const uint16_t* from, const uint16_t* to) {
   if (address->sin_family != AF_INET && address->sin_family != AF_INET6) return;
-  for (int i = 0; i < port_count; ++i) {
-    if (address->sin_port == from[i]) address->sin_port = to[i];
-  }
+  address->sin_port = translated(address->sin_port, from, to);
 }
 
 static int call_with_real_port(long call, int fd, const struct sockaddr* address, socklen_t size) {
@@ -70,6 +78,36 @@ int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t size) {
 int getsockname(int fd, __SOCKADDR_ARG address, socklen_t* size) {
   const int result = (int)syscall(SYS_getsockname, fd, address.__sockaddr__, size);
   if (result == 0) translate(address.__sockaddr_in__, real_ports, stored_ports);
+  return result;
+}
+
+// A node asks the kernel for the account of a local client, by the ports of its connection.
+static int is_socket_query(int fd, const void* message, size_t size) {
+  int domain = 0;
+  socklen_t domain_size = sizeof domain;
+  if (size < NLMSG_LENGTH(sizeof(struct inet_diag_req_v2))) return 0;
+  getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &domain_size);
+  return domain == AF_NETLINK && ((const struct nlmsghdr*)message)->nlmsg_type == SOCK_DIAG_BY_FAMILY;
+}
+
+ssize_t send(int fd, const void* message, size_t size, int flags) {
+  struct {
+    struct nlmsghdr header;
+    struct inet_diag_req_v2 request;
+  } query;
+  if (size == sizeof query && is_socket_query(fd, message, size)) {
+    message = memcpy(&query, message, size);
+    query.request.id.idiag_dport = translated(query.request.id.idiag_dport, stored_ports, real_ports);
+  }
+  return syscall(SYS_sendto, fd, message, size, flags, NULL, 0);
+}
+
+ssize_t recv(int fd, void* message, size_t size, int flags) {
+  const ssize_t result = syscall(SYS_recvfrom, fd, message, size, flags, NULL, NULL);
+  if (result > 0 && is_socket_query(fd, message, result)) {
+    struct inet_diag_msg* const found = NLMSG_DATA(message);
+    found->id.idiag_dport = translated(found->id.idiag_dport, real_ports, stored_ports);
+  }
   return result;
 }
 
