@@ -258,7 +258,7 @@ class HttpSink final : public SinkConnector {
     const Result<http::Response> received = co_await send(std::move(request), std::move(stop));
     if (!rows_.key && leaves_request_in_doubt(received))
       partial_->in_doubt_until = env.executor.now() + streams::kDeliveryFailureTimeMax;
-    WEIR_CO_CHECK(received);
+    if (!received) co_return fail(received.error());
     const http::Response& response = *received;
     Result<void> accepted = check_response_status(response);
     // If a key has expired since, the halves would repeat the rows under other keys. A request's size does not expire.
