@@ -109,7 +109,7 @@ def resume_connectors(node):
     for name in ("shop", "store"):
         node.sql(f"ALTER SOURCE {name} RESUME")
     for name in (*HTTP_SINKS, "postgres_rows", "postgres_keyed", "lake_rows"):
-        node.sql(f"ALTER SINK {name} RESUME")
+        node.sql(f"ALTER SINK {name} RESUME KEEP ROWS")
     for name in ("delayed", "resolving", "withdrawn", "one_key"):
         node.sql(f"ALTER ALERT {name} RESUME")
 
