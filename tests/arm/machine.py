@@ -18,7 +18,7 @@ HERE = Path(__file__).resolve().parent
 ADDRESS = "10.0.2.15"  # QEMU's default, which `init` assigns
 PAGE_BYTES = 16 << 10
 KERNEL = "linux-image-6.12-arm64-16k"
-MODULES = ["virtio_mmio", "virtio_net", "9pnet_virtio", "9p"]
+MODULES = ["virtio_mmio", "virtio_net", "9pnet_virtio", "9p", "tcp_diag"]
 PACKAGES = "base-files base-passwd bash busybox coreutils dash diffutils dpkg findutils grep gzip libc-bin mawk passwd sed"
 PACKAGES += " socat tar tzdata util-linux"
 

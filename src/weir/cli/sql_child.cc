@@ -10,6 +10,7 @@
 #include "weir/command/report.h"
 #include "weir/node/sql/codec.h"
 #include "weir/node/sql/sql_child.h"
+#include "weir/runtime/peer_account.h"
 #include "weir/runtime/real/child_launcher.h"
 #include "weir/runtime/real/crash_handler.h"
 #include "weir/runtime/real/heap.h"
@@ -83,6 +84,7 @@ int sql_child_main(int64_t started_ns) {
     return command::kUsage;
   }
   limit_allocator_arenas();
+  runtime::marks_connections = true;
   std::set_new_handler(&on_sql_allocation_failure);
   runtime::RealProcess process({.shards = 2, .log_level = input->log_level, .log_format = input->log_format});
   const ServedProcess around(process, started_ns);

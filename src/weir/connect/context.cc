@@ -8,6 +8,7 @@
 
 #include "weir/base/properties.h"
 #include "weir/base/text_file.h"
+#include "weir/connect/owner_access.h"
 #include "weir/database/address.h"
 #include "weir/http/client.h"
 #include "weir/http/outbound_dialer.h"
@@ -52,6 +53,10 @@ bool is_at_or_below(std::string_view path, std::string_view root) {
 // Blocks. The error for a path outside `roots` does not reveal whether it exists.
 Result<std::string> path_within(const std::string& path, const std::vector<std::string>& roots, std::string_view option) {
   Result<std::string> canonical = runtime::canonical_path(path);
+  if (is_owners_choice(roots)) {
+    if (!canonical) return fail(ErrorCode::kUnavailable, canonical.error().message());
+    return canonical;
+  }
   for (const std::string& root : roots) {
     if (!canonical && (root == "/" || (is_at_or_below(path, root) && !path.contains("/.."))))
       return fail(ErrorCode::kUnavailable, canonical.error().message());
@@ -117,7 +122,7 @@ Task<Result<std::string>> Context::resolve_secret(std::string text) {
   const bool is_allowed = std::ranges::any_of(access_.secret_variables, [&](std::string_view allowed) {
     return allowed.ends_with('*') ? name.starts_with(allowed.substr(0, allowed.size() - 1)) : name == allowed;
   });
-  if (!is_allowed) {
+  if (!is_allowed && !is_owners_choice(access_.secret_variables)) {
     co_return fail(
         ErrorCode::kPermissionDenied,
         fmt::format("access to {} is not allowed; to allow it, add {} to weir.connectors.secret.variables", text, name));

@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 
 #include "weir/base/ip_address.h"
+#include "weir/runtime/peer_account.h"
 
 namespace weir::http {
 namespace {
@@ -49,6 +50,7 @@ int open_outbound_socket(const OutboundRules* rules, const sockaddr& to, int typ
   if (!denial_reason.empty()) return -1;
   const int fd = ::socket(to.sa_family, type | SOCK_CLOEXEC, protocol);
   if (fd < 0) denial_reason = std::string("cannot create a socket: ") + std::strerror(errno);
+  if (fd >= 0) runtime::mark_server_socket(fd, to);
   return fd;
 }
 

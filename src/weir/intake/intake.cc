@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/node_state_topics.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/base/text.h"
 #include "weir/client/admin.h"
@@ -354,6 +355,8 @@ Task<http::Response> Intake::produce(http::Request request) {
   const Result<RecordRules> rules = has_events ? event_rules_of(request, event_mode) : rules_of(request, *csv, array);
   if (!rules) co_return http::json_error(rules.error());
   const std::string topic = request.path_value("name");
+  if (is_node_state_topic(topic))
+    co_return http::json_error(403, fmt::format("topic \"{}\" is reserved for the state of SQL objects", topic));
   runtime::Executor& executor = cluster_.environment().executor;
   const client::Patience patience{Deadline::at(executor.now() + kSendTimeout), {}};
   const Result<void> found = co_await client::find_topic(cluster_, topic, patience);

@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "weir/connect/context.h"
+#include "weir/connect/owner_access.h"
 #include "weir/http/outbound_dialer.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/mirror/sync/mirror_coordinator.h"
@@ -156,9 +157,33 @@ class MirrorService final : public Component, private metadata::MetadataSubscrib
     co_return list.encode();
   }
 
+  // Whether a client that is not the node's owner may create the mirror. Opening a source reads its files, and does not connect.
+  Task<Result<void>> check_listed_access(MirrorDefinition definition) {
+    const engine::EngineOptions& options = context_.options.engine;
+    if (definition.copies_sql) {
+      co_return fail(ErrorCode::kInvalidConfig,
+                     "only the node's owner may mirror SQL objects, because they can name the node's files and variables");
+    }
+    connect::Context listed(parts().env, options.sender.outbound, connect::only_listed(options.connector_access));
+    mirror::SourceFactory sources(listed);
+    const auto source = co_await sources.open(definition);
+    if (!source) co_return fail(ErrorCode::kInvalidConfig, source.error().message());
+    co_await (*source)->cluster().shut_down();
+    const auto registry = co_await sources.registry_options(std::move(definition));
+    if (!registry) co_return fail(ErrorCode::kInvalidConfig, registry.error().message());
+    co_return Result<void>();
+  }
+
   Task<Result<void>> execute(int8_t type, std::string name, std::string action, std::string arguments, bool validate_only,
-                             runtime::StopToken stop) override {
+                             bool is_other_account, runtime::StopToken stop) override {
     WEIR_CO_CHECK(check_serving());
+    if (is_other_account && action == "create") {
+      const auto check = [&](runtime::StopToken) {
+        return check_listed_access(admin::MirrorArguments::decode(arguments).definition);
+      };
+      WEIR_CO_CHECK(co_await track<void>(stop, check));
+      WEIR_CO_CHECK(check_serving());
+    }
     if (must_forward(type)) {
       auto request = admin::mirror_command_request(kMirrorCoordinatorResource, name, action, arguments, validate_only);
       WEIR_CO_CHECK(co_await send_to_coordinator(std::move(request), kCommandTimeout, stop));

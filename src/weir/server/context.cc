@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/base/node_state_topics.h"
 #include "weir/metadata/topic_config.h"
 
 namespace weir::server {
@@ -40,10 +41,22 @@ Result<replication::PartitionRef> HandlerContext::appended_to(replication::Parti
   return found;
 }
 
+namespace {
+
+bool is_reserved_for_owner(security::Operation operation, const security::Resource& resource) {
+  constexpr std::string_view kBackupRequestTopic = "__weir_sql_export";  // a node loads nothing from it
+  if (operation == security::Operation::kClusterAction) return true;
+  return operation == security::Operation::kWrite && resource.type == security::ResourceType::kTopic &&
+         is_node_state_topic(resource.name) && resource.name != kBackupRequestTopic;
+}
+
+}  // namespace
+
 bool HandlerContext::may(security::Operation operation, const security::Resource& resource) const {
   const Session& session = *request_.session;
   if (session.is_this_node) return true;
-  if (services_.authorizer.may(session.principal, session.peer->host, operation, resource, session.groups)) return true;
+  const bool is_reserved = session.is_other_account && is_reserved_for_owner(operation, resource);
+  if (!is_reserved && services_.authorizer.may(session.principal, session.peer->host, operation, resource, session.groups)) return true;
   has_denial_ = true;
   if (services_.audit.is_enabled()) refusal_ = {operation, resource.type, std::string(resource.name)};
   return false;

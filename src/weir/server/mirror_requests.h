@@ -19,7 +19,7 @@ class MirrorRequests {
   virtual runtime::Task<Result<std::string>> describe(int8_t type, std::string name, bool shows_source_config,
                                                       runtime::StopToken stop) = 0;
   virtual runtime::Task<Result<void>> execute(int8_t type, std::string name, std::string action, std::string arguments,
-                                              bool validate_only, runtime::StopToken stop) = 0;
+                                              bool validate_only, bool is_other_account, runtime::StopToken stop) = 0;
   virtual void add_metrics(std::string& text) const = 0;
 
  protected:

@@ -49,6 +49,7 @@ struct ServerOptions {
   BrokerId node_id{1};
   std::string cluster_id;
   std::vector<ListenerOptions> listeners;
+  bool guards_node_state = false;  // other operating system users may neither act as nodes nor write base/node_state_topics.h
   size_t socket_request_max_bytes = 100 * 1024 * 1024;
   Duration connections_max_idle = std::chrono::minutes(10);
   // Bytes over all connections: of requests that are not answered, of answers that are not sent.

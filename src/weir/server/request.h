@@ -39,6 +39,7 @@ struct Session {
   std::vector<std::string> groups = {};     // from the token of the latest login
   bool by_token = false;                    // logged in with a delegation token
   bool is_this_node = false;                // a part of this process or another node of the cluster, which may everything
+  bool is_other_account = false;            // with guards_node_state: it has not proved to be a process of the node's owner
   bool is_assigning = false;                // a classic group's leader, between its JoinGroup and its SyncGroup
   std::shared_ptr<QuotaAccounts> accounts;  // once something was charged to its client
   BatchPrecheck* precheck = nullptr;        // once its connection has left the control shard

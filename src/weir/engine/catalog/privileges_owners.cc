@@ -40,7 +40,7 @@ Task<Result<Owner>> Privileges::author_of(const auth::Caller* caller, std::strin
     if (may) co_return role_as_owner(role);
     co_return fail(ErrorCode::kTopicAuthorizationFailed, fmt::format("permission denied to set role \"{}\"", role));
   }
-  Owner author{.name = caller->is_owner ? "" : caller->principal.text(), .host = caller->host, .user = {}};
+  Owner author{.name = is_restricted(*caller) ? caller->principal.text() : "", .host = caller->host, .user = {}};
   if (is_restricted(*caller)) {
     const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(caller->principal);
     author.user = id.value_or(kZeroUuid);  // the user was just deleted; no user has this ID

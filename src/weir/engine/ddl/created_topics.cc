@@ -1,3 +1,4 @@
+#include "weir/base/node_state_topics.h"
 #include "weir/engine/ddl/change_steps.h"
 
 #include <optional>
@@ -7,7 +8,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/base/weir_topics.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/streams/dead_letter.h"
@@ -35,9 +35,10 @@ std::vector<RowTopic> topics_of(const sql::Prepared& prepared) {
   const sql::ObjectPtr object = sql::object_of(prepared);
   if (prepared.is_skipped || object == nullptr) return topics;
   if (std::optional<RowTopic> topic = topic_of(prepared)) topics.push_back(std::move(*topic));
-  for (const std::string& name : {object->dead_letter_topic, object->late_topic}) {
-    if (!name.empty()) topics.push_back({.name = name, .message_bytes_max = streams::kDeadLetterTopicMessageBytes});
-  }
+  const size_t bytes_max = streams::kDeadLetterTopicMessageBytes;
+  if (!object->dead_letter_topic.empty())
+    topics.push_back({.name = object->dead_letter_topic, .keeps_all_rows = true, .message_bytes_max = bytes_max});
+  if (!object->late_topic.empty()) topics.push_back({.name = object->late_topic, .message_bytes_max = bytes_max});
   return topics;
 }
 
@@ -49,12 +50,17 @@ Task<Result<void>> create_topics_of(EngineContext* context, const std::vector<sq
   for (const sql::Prepared& one : *statements) {
     if (!one.is_implicit) ++reported;
     for (RowTopic& topic : topics_of(one)) {
-      if (is_sql_state_topic(topic.name))
+      if (is_node_state_topic(topic.name))
         co_return fail(SqlState::kReservedName,
                        fmt::format("topic name \"{}\" is reserved for the state of SQL objects", topic.name));
       const client::Patience patience = context->patience(kTopicTimeMax);
       const Result<void> existing = co_await ensure_topic(&context->cluster, topic, patience);
       if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
+      if (topic.name == sql::object_of(one)->dead_letter_topic) {
+        // A user may be allowed to write the topic, but not to alter it.
+        (void)co_await disable_default_retention(&context->cluster, topic.name, patience);
+        continue;
+      }
       const std::string warning = co_await retention_warning(&context->cluster, std::move(topic), patience);
       if (!one.is_implicit) append_warning((*results)[reported - 1].warnings, warning);
     }

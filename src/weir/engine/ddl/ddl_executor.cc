@@ -259,7 +259,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller, input->author));
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
   WEIR_CO_CHECK(check_withdrawn_firings(text.prepared, ServedFirings(deployment_)));
-  const std::string user = caller->is_owner ? "" : caller->principal.text();
+  const std::string user = privileges_.is_restricted(*caller) ? caller->principal.text() : "";
   WEIR_CO_CHECK(apply_silences(text.prepared, user, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_resends(text.prepared, context_.env.clock.wall_ms() * 1000, rest.file);
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again

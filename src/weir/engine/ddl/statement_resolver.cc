@@ -8,12 +8,23 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_sources.h"
+#include "weir/engine/ddl/local_resources.h"
 #include "weir/engine/ddl/topic_resolution.h"
+#include "weir/sql/binder/statement/statements.h"
 
 namespace weir::engine {
 namespace {
 
 constexpr Duration kResolveTimeMax = 30s;  // for one statement
+
+// Any client may repeat a statement that is stored already, as in a load of a file or a REFRESH.
+Result<void> check_local_resources(const EngineContext& context, const Objects& objects, const auth::Caller& caller,
+                                   const std::string& name, std::string_view statement) {
+  if (caller.is_owner) return {};
+  const ObjectEntry* const stored = objects.entry(name);
+  if (stored != nullptr && stored->sql == statement) return {};
+  return reject_owners_resources(statement, context.options.connector_access);
+}
 
 }  // namespace
 
@@ -29,7 +40,13 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
     Result<std::vector<sql::Prepared>> prepared =
         co_await deployment_->prepare(sql, catalog, caller, request, {.use = PlanningUse::kDefinition});
     const std::unique_ptr<sql::ResolveRequest> wanted = std::move(resolutions->pending);
-    if (prepared) co_return prepared;
+    if (prepared) {
+      for (const sql::Prepared& one : *prepared) {
+        if (const sql::ObjectPtr made = sql::object_of(one); made != nullptr && !one.is_skipped)
+          WEIR_CO_CHECK(check_local_resources(context_, store_.objects(), *caller, made->name, made->text));
+      }
+      co_return prepared;
+    }
     if (wanted == nullptr) {
       if (missing_column || unchanged.empty() || prepared.error().sql_state() != SqlState::kUndefinedColumn) co_return prepared;
       missing_column = prepared.error();
@@ -57,6 +74,7 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
       if (wanted->connector != nullptr && !missing_column) unchanged.insert(wanted->statement);
       continue;
     }
+    WEIR_CO_CHECK(check_local_resources(context_, store_.objects(), *caller, wanted->object, wanted->statement));
     const client::Patience patience{Deadline::at(context_.env.executor.now() + kResolveTimeMax), request->stop.token()};
     Task<Result<sql::Resolution>> lookup = wanted->connector != nullptr
                                                ? resolve_connector_source(&context_, &*deployment_, wanted.get(), patience)

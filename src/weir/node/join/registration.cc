@@ -102,6 +102,10 @@ Task<Result<void>> register_new_node(NodeContext& context, DiscoveredCluster& cl
                    fmt::format("node.id {0} belongs to a node that is running or has another address; to replace its disk, stop "
                                "it and use its address, or else choose another node.id or run weir cluster remove {0}",
                                options.server.node_id));
+    } else if (code == ErrorCode::kClusterAuthorizationFailed) {
+      taken = fail(code, fmt::format("node {} is not authorized to join the cluster {}\nit needs ClusterAction; nodes that "
+                                     "listen only on loopback admit those of another account only with --insecure",
+                                     options.server.node_id, cluster.cluster_id));
     } else if (code != ErrorCode::kNone) {
       taken = fail(code, fmt::format("node {} cannot join the cluster {}: {}", options.server.node_id, cluster.cluster_id,
                                      Error(code).describe()));

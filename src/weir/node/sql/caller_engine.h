@@ -23,9 +23,12 @@ namespace weir::node {
 
 class CallerEngine final : public console::EngineAccess {
  public:
-  // `host` and `guard` outlive the object and its calls. Everything is allowed without `guard` or without authentication.
+  // `host` and `guard` outlive the object and its calls. Everything is allowed without `guard` or without authentication,
+  // except what is reserved for the node's owner.
   CallerEngine(EngineHost& host, StatementGuard* guard, auth::Caller caller)
-      : host_(host), guard_(guard), caller_(requires_login() ? std::move(caller) : engine::internal_caller()) {}
+      : host_(host),
+        guard_(guard),
+        caller_(requires_login() ? std::move(caller) : auth::Caller{.principal = {}, .host = {}, .is_owner = caller.is_owner}) {}
   // Acts as the process itself, with all permissions. Statements that change objects are written to `change_log`.
   explicit CallerEngine(EngineHost& host, Logger change_log = {})
       : host_(host), caller_(engine::internal_caller()), change_log_(change_log) {}

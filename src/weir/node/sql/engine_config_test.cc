@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "weir/connect/owner_access.h"
 #include "weir/node/config.h"
 
 namespace weir::node {
@@ -22,10 +23,10 @@ connect::AccessOptions connector_access_with(std::string_view properties) {
   return configuration ? configuration->options.engine.connector_access : connect::AccessOptions();
 }
 
-// Property: connectors may use any path and variable only while no listener is open to other machines, and a list always applies.
-// Fails if a listener is overlooked.
+// Property: the owner may name any path and variable only while no listener is open to other machines, and a list always
+// applies. Fails if a listener is overlooked.
 TEST(EngineConfig, connector_access) {
-  EXPECT_THAT(connector_access_with("").data_paths, testing::ElementsAre("/"));
+  EXPECT_THAT(connector_access_with("").data_paths, testing::ElementsAre(connect::kOwnersChoice));
   EXPECT_THAT(connector_access_with("weir.connectors.paths=logs,/srv").data_paths, testing::ElementsAre("/work/logs", "/srv"));
   for (const std::string_view listener : {"weir.http.listener=0.0.0.0:8080", "weir.postgres.listener=0.0.0.0:5433"}) {
     const connect::AccessOptions access = connector_access_with(listener);

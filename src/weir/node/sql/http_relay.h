@@ -20,9 +20,10 @@ class HttpRelay final : public console::SqlRoutes {
   // requests that do not need SQL are still admitted.
   static constexpr size_t kStalledRequestsMax = 64;
 
-  // `waiting` counts the requests of all relays that have no response yet. Both references outlive the relay.
-  HttpRelay(SqlSupervisor& supervisor, size_t& waiting, auth::Caller caller)
-      : supervisor_(supervisor), waiting_(waiting), caller_(std::move(caller)) {}
+  // `waiting` counts the requests of all relays that have no response yet. Both references outlive the relay. With
+  // `is_shared`, `caller` stands for every client of a node without users, and only some of those are its owner.
+  HttpRelay(SqlSupervisor& supervisor, size_t& waiting, auth::Caller caller, bool is_shared = false)
+      : supervisor_(supervisor), waiting_(waiting), caller_(std::move(caller)), is_shared_(is_shared) {}
 
   void add_routes(http::Router& router) override;
   Task<void> close() override { co_return; }
@@ -35,6 +36,7 @@ class HttpRelay final : public console::SqlRoutes {
   SqlSupervisor& supervisor_;
   size_t& waiting_;
   const auth::Caller caller_;
+  const bool is_shared_;
 };
 
 }  // namespace weir::node

@@ -1,5 +1,7 @@
 #include "weir/node/sql/sql_service.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/loopback.h"
@@ -121,7 +123,7 @@ std::unique_ptr<console::EngineReader> SqlService::engine_for(const auth::Caller
 }
 
 std::unique_ptr<console::SqlRoutes> SqlService::routes_for(const auth::Caller& caller) {
-  return std::make_unique<HttpRelay>(*supervisor_, waiting_requests_, caller);
+  return std::make_unique<HttpRelay>(*supervisor_, waiting_requests_, caller, !access_control_.requires_authentication());
 }
 
 Task<void> SqlService::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
@@ -148,7 +150,12 @@ Task<void> SqlService::refresh_engine_metrics() {
     engine_metrics_ = std::move(*metrics);
     co_return;
   }
-  for (engine::ObjectStatus& object : engine_metrics_.objects) object.job.failure = metrics.error();
+  for (engine::ObjectStatus& object : engine_metrics_.objects) {
+    object.job.failure = metrics.error();
+    const auto is_stop = [](const engine::Warning& warning) { return warning.error == engine::ObjectError::kStopped; };
+    if ((object.has_job() || object.connector) && std::ranges::none_of(object.warning_objects, is_stop))
+      object.warning_objects.emplace_back().error = engine::ObjectError::kStopped;
+  }
 }
 
 Task<void> SqlService::add_metrics(std::string* text) {

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <optional>
 
+#include "weir/runtime/peer_account.h"
 #include "weir/runtime/real/address.h"
 #include "weir/runtime/real/listener.h"
 #include "weir/runtime/real/local_socket.h"
@@ -82,6 +83,7 @@ std::unexpected<Error> connect_failure(const Endpoint& to, int error) {
 Task<Result<int>> connect_one(RealLoop& loop, Endpoint to, SocketAddress address, Deadline deadline) {
   const int fd = ::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) co_return connect_failure(to, errno);
+  if (marks_connections) mark_server_socket(fd, *address.data());
   if (::connect(fd, address.data(), address.size) == 0) co_return fd;
   if (errno != EINPROGRESS && errno != EINTR) {
     const int error = errno;

@@ -14,8 +14,10 @@ Task<protocol::IncrementalAlterConfigsResponse> execute_mirror_command(HandlerCo
   const auto& command = request.resources.front();
   Result<void> done = fail(ErrorCode::kNotController, "this node is not a running broker");
   if (MirrorRequests* const mirrors = context.services().mirrors) {
+    const Session& session = *context.request().session;
     done = co_await mirrors->execute(command.resource_type, command.resource_name, command.configs.front().name,
-                                     mirror_message_of(command.configs), request.validate_only, context.request().stop);
+                                     mirror_message_of(command.configs), request.validate_only,
+                                     session.is_other_account && !session.is_this_node, context.request().stop);
   }
   protocol::IncrementalAlterConfigsResponse response;
   response.responses.push_back({.error_code = done ? ErrorCode::kNone : done.error().code(),
