@@ -3,6 +3,7 @@
 #   docker build -f packaging/container/Dockerfile -t weir .
 #   docker run -p 127.0.0.1:9092:9092 -p 127.0.0.1:5433:5433 -p 127.0.0.1:8080:8080 -v weir:/var/lib/weir weir
 #
+# SQL and the web console require the access token, which the node logs as a link. Append --insecure to open them.
 # Set options with environment variables (WEIR_LOG_RETENTION_HOURS is log.retention.hours), or mount /etc/weir/server.properties.
 FROM debian:12-slim
 

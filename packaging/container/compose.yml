@@ -8,6 +8,7 @@ services:
     build:
       context: ../..
       dockerfile: packaging/container/Dockerfile
+    command: [--insecure]  # without it, SQL and the web console require the access token in the log
     environment:
       WEIR_LISTENERS: PLAINTEXT://:9092,INSIDE://:9094,CONTROLLER://localhost:9093
       WEIR_ADVERTISED_LISTENERS: PLAINTEXT://localhost:9092,INSIDE://weir:9094

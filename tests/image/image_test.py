@@ -1,6 +1,7 @@
 """The base class of the image's tests, and the environments of typical Compose files for apache/kafka."""
 
 import os
+import re
 import tempfile
 import unittest
 from pathlib import Path
@@ -86,7 +87,9 @@ class ImageTest(unittest.TestCase):
 
     def sql(self, container, statement):
         self.assertIn(5433, self.open_ports(container))
-        return self.host.run("psql", "-XAt", "-h", container.address, "-p", 5433, "-c", statement).stdout.strip()
+        token = re.findall(r":8080/\?token=(\w+)", container.log)[-1]
+        server = f"host={container.address} port=5433 password={token}"
+        return self.host.run("psql", "-XAt", server, "-c", statement).stdout.strip()
 
     def open_ports(self, container):
         """Those that other containers can reach."""

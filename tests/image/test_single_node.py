@@ -12,6 +12,8 @@ class Configuration(ImageTest):
         container = self.start(ports={9092: 9092})
         self.assert_round_trip("localhost:9092")
         self.assertEqual(self.open_ports(container), {9092, 5433, 8080})
+        self.assertIn("http://localhost:8080/?token=", container.log)
+        self.assertIn("no password", self.host.run("psql", "-w", "-h", container.address, "-p", 5433, check=False).stderr)
         self.assertIn("cluster 5L6g3nShT-eMCtK--X86sw", container.log)
         self.assertEqual(
             self.sql(container, "SELECT timestamptz '2026-07-01 00:00Z' AT TIME ZONE 'Asia/Tokyo'"), "2026-07-01 09:00:00"

@@ -79,3 +79,50 @@ describe('login', () => {
     );
   });
 });
+
+// Behind a reverse proxy, which the header simulates, a browser counts as another machine.
+describe('access token', () => {
+  const node = new RealNode();
+  let fixture;
+  let token;
+  const open = async (path) => {
+    const page = await fixture.tab();
+    await page.setExtraHTTPHeaders({ 'X-Forwarded-For': '192.0.2.1' });
+    await page.goto(fixture.url + path);
+    return page;
+  };
+  const shows_topics = async (page) => {
+    await until(page, () => document.querySelector('.nav a[href="/topics"]'), 'the console is shown');
+    await page.click('.nav a[href="/topics"]');
+    await until(page, () => /orders/.test(document.querySelector('main table tbody').innerText), 'the topics are listed');
+  };
+
+  before(async () => {
+    fixture = await node.start({ overrides: { 'weir.http.trusted.proxies': '127.0.0.1' } });
+    [, token] = /\/\?token=(\w+)/.exec(node.log);
+    await node.produce('orders', [{ order: 17 }]);
+  });
+  afterEach(() => fixture?.close_pages());
+  after(async () => {
+    await fixture?.close();
+    await node.stop();
+  });
+
+  // Fails if the link needs a further step, leaves the token in the address bar, or the session survives logout.
+  test('the link logs in', async () => {
+    const page = await open(`/?token=${token}`);
+    await until(page, () => location.search === '', 'the token is removed from the URL');
+    await shows_topics(page);
+    await page.$$eval('.tools button', (all) => all.find((button) => button.innerText === 'Log out').click());
+    await until(page, () => /requires its access token/.test(document.querySelector('main').innerText), 'it is logged out');
+  });
+
+  // Fails if a wrong link grants access, or the form asks for a user.
+  test('the form takes the token', async () => {
+    const page = await open('/?token=wrong');
+    await until(page, () => /Invalid access token/.test(document.querySelector('[role=alert]').innerText), 'it is rejected');
+    await page.keyboard.type(token);
+    await page.keyboard.press('Enter');
+    await shows_topics(page);
+  });
+});

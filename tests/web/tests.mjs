@@ -8,7 +8,7 @@ import { stop_shop } from './shop.mjs';
 // at --url; the others start their own nodes.
 const kGroups = [
   [90, 'browser', 'facts', 'access', 'sql'],
-  [7, 'login'],
+  [10, 'login'],
   [9, 'proxy'],
   [9, 'endpoints'],
   [7, 'storefront'],

@@ -17,7 +17,7 @@ joinSecret: ""
 # An existing Secret whose key `client.properties` is the output of `weir user add admin`. Needed only to change `replicas`.
 # Defaults to RELEASE-admin.
 adminSecret: ""
-# Disables TLS and authentication. Cannot be changed after installation.
+# Disables TLS, authentication and the access token. Cannot be changed after installation.
 insecure: false
 
 # 1, or at least 3.

@@ -14,6 +14,7 @@
 #include "weir/command/own_process.h"
 #include "weir/node/http/descriptor_share.h"
 #include "weir/node/node.h"
+#include "weir/runtime/peer_account.h"
 #include "weir/runtime/real/process.h"
 #include "weir/runtime/real/sync_policy.h"
 #include "weir/storage/file_cache.h"
@@ -41,7 +42,8 @@ clustering
   --join HOST[:PORT],...    join the Weir or Kafka cluster of these nodes; new nodes that all list each other form one
   --secret-file FILE        the secret from weir cluster invite, or one that all nodes share; or set WEIR_JOIN_SECRET
   --host NAME               accept remote clients and advertise NAME; enables TLS and authentication (weir user add)
-  --insecure                with --host, disable TLS and authentication; must be the same on all nodes
+  --insecure                serve SQL and HTTP to other machines without the access token; with --host, also disable TLS
+                            and authentication, which must be the same on all nodes
 
 logging (to standard error)
   --log-level LEVEL         debug, info (default), warning or error
@@ -98,6 +100,7 @@ int serve(const ServeArgs& args) {
   std::optional<node::Configuration> configuration = load_config(args.config);
   if (!configuration) return kUsage;
   ::signal(SIGPIPE, SIG_IGN);
+  runtime::marks_connections = true;
   share_descriptors(configuration->options, configuration->shards.count, raise_descriptor_limit());
   const runtime::LogFormat log_format = args.log_json ? runtime::LogFormat::kJson : runtime::LogFormat::kText;
   const node::ShardChoice shards = configuration->shards;

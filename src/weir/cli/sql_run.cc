@@ -11,7 +11,9 @@
 #include "weir/command/data_dir.h"
 #include "weir/command/own_process.h"
 #include "weir/command/whole_file.h"
+#include "weir/connect/owner_access.h"
 #include "weir/node/sql/standalone_sql.h"
+#include "weir/runtime/peer_account.h"
 
 namespace weir::cli {
 
@@ -37,6 +39,7 @@ usage: weir sql run FILE [options]
   --member NAME               unique name of this process in the group (default: the host name and a suffix, kept
                               in the state directory)
   --http HOST:PORT            address of the web console and HTTP API (default localhost:8080, or the next free port)
+  --insecure                  serve other users and machines without the access token, which is logged at startup
   --proxy URL                 HTTP proxy for webhooks, S3 and schema registries (weir.outbound.proxy.url)
   --proxy-exclude LIST        domains, addresses and CIDR ranges that bypass the proxy (default: loopback)
   --config FILE               properties as for weir serve: mail server, memory limit, allowed alert destinations
@@ -108,6 +111,7 @@ int run_file(RunArgs args) {
     return kUsage;
   }
   ::signal(SIGPIPE, SIG_IGN);
+  runtime::marks_connections = true;
   runtime::RealProcess process({.shards = 2, .log_level = level_of(args.log_level), .holds_signals = true});
   const ServedProcess around(process, started_ns);
   node::StandaloneSqlOptions options{.engine = configuration->options.engine,
@@ -120,6 +124,11 @@ int run_file(RunArgs args) {
                                      .process = &around,
                                      .host_name = configuration->input.host_name};
   options.http.limits.fit_descriptors(static_cast<int64_t>(command::raise_descriptor_limit() / 2));
+  if (configuration->options.doors.requires_token) {
+    options.token = node::AccessTokenOptions{.configured = configuration->options.doors.token.configured};
+  } else {
+    options.engine.connector_access = connect::only_listed(options.engine.connector_access);  // any client acts as the owner
+  }
   options.endpoints = configuration->options.endpoints;
   if (const auto& tls = configuration->options.doors.tls) options.endpoint_tls = tls->settings;
   options.engine.group = args.group.value_or("");
@@ -136,6 +145,7 @@ void declare_run(OptionList& options, RunArgs& args) {
   options.text("--group", args.group);
   options.text("--member", args.member);
   options.text("--http", args.http);
+  options.flag("--insecure", args.config.is_insecure);
   options.text("--proxy", args.proxy);
   options.text("--proxy-exclude", args.proxy_exclusions);
   options.text("--config", args.config.file);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/auth/access_token.h"
 #include "weir/base/text.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_properties.h"
@@ -9,6 +10,7 @@
 #include "weir/command/exit_code.h"
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
+#include "weir/runtime/local_files.h"
 #include "weir/runtime/real/process.h"
 
 namespace weir::command {
@@ -23,6 +25,7 @@ struct NodeConnection {
   http::Url url;
   tls::Settings tls;
   std::shared_ptr<const auth::Identity> identity;  // null: no authentication
+  std::string access_token = {};                   // used without `identity`
 };
 
 // Accepts "http://localhost:8080", "localhost:8080" and "https://weir.corp". A path is ignored.
@@ -32,9 +35,17 @@ Result<http::Url> parse_node_url(const std::string& text) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("invalid address \"{}\": expected a URL like {}", text, kDefaultUrl));
 }
 
-// Returns "" if `identity` is null. Errors: those of TokenSource::next.
-Task<Result<std::string>> authorization_of(const runtime::Environment& env, std::shared_ptr<const auth::Identity> identity) {
-  if (identity == nullptr) co_return std::string();
+// `url` may be the link that a node logs.
+std::string access_token_for(std::string_view url) {
+  constexpr std::string_view kParameter = "?token=";
+  const size_t at = url.find(kParameter);
+  return at == std::string_view::npos ? access_token_of_environment() : std::string(url.substr(at + kParameter.size()));
+}
+
+// Returns "" if there are no credentials. Errors: those of TokenSource::next.
+Task<Result<std::string>> authorization_of(const runtime::Environment& env, const NodeConnection* connection) {
+  std::shared_ptr<const auth::Identity> identity = connection->identity;
+  if (identity == nullptr) co_return connection->access_token.empty() ? std::string() : "Bearer " + connection->access_token;
   if (identity->tokens == nullptr) {
     co_return "Basic " + base64_encode(as_bytes(fmt::format("{}:{}", identity->user, identity->password.reveal())));
   }
@@ -87,7 +98,11 @@ Result<NodeConnection> resolve_node(const NodeArgs& args) {
   const Result<http::Url> url = parse_node_url(typed);
   if (!url) return fail(url.error().within("--url"));
   NodeConnection connection{.url = *url, .tls = security.tls.value_or(tls::Settings()), .identity = {}};
-  if (security.identity == nullptr) return connection;
+  if (security.identity == nullptr) {
+    connection.access_token = access_token_for(typed);
+    if (connection.access_token.empty() || auth::AccessToken::is_well_formed(connection.access_token)) return connection;
+    return fail(ErrorCode::kInvalidArgument, "invalid access token in --url or WEIR_ACCESS_TOKEN; copy it from the node's log");
+  }
   if (!url->is_secure && !url->is_loopback()) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("--url {}: credentials cannot be sent over plain HTTP to another machine; use https://", typed));
@@ -107,7 +122,7 @@ std::string_view hint_after(ErrorCode code) {
 }
 
 Task<int> run_in_process(runtime::Environment& plain, const NodeConnection* connection, const NodeCommand* command) {
-  const Result<std::string> authorization = co_await authorization_of(plain, connection->identity);
+  const Result<std::string> authorization = co_await authorization_of(plain, connection);
   if (!authorization) {
     report(authorization.error().within("--command-config"));
     co_return kFailed;
@@ -138,6 +153,8 @@ Result<codec::JsonValue> parse_response(std::string_view target, const std::stri
 
 }  // namespace
 
+std::string access_token_of_environment() { return runtime::environment_variable("WEIR_ACCESS_TOKEN").value_or(""); }
+
 void add_node_options(OptionList& options, NodeArgs& into) {
   options.text("--url", into.url);
   options.text("--command-config", into.config);
@@ -154,6 +171,11 @@ Task<Result<std::string>> NodeClient::call(std::string method, std::string targe
   if (response.status == 200) co_return std::move(response.body);
   const Result<codec::JsonValue> parsed = codec::parse_json(response.body);
   const codec::JsonValue* const message = parsed ? parsed->field("error") : nullptr;
+  if (parsed && parsed->field("needs_token") != nullptr) {
+    co_return fail(
+        ErrorCode::kPermissionDenied,
+        "the node requires its access token, which it logs at startup; set WEIR_ACCESS_TOKEN, or pass the link as --url");
+  }
   const ErrorCode code = response.status == 401 ? ErrorCode::kSaslAuthenticationFailed : ErrorCode::kInvalidArgument;
   co_return fail(code, message != nullptr ? message->text : response.body);
 }
@@ -170,7 +192,7 @@ Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeAr
 
 Task<Result<std::string>> get_text_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout) {
   WEIR_CO_TRY(const NodeConnection connection, resolve_node(args));
-  WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, connection.identity));
+  WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, &connection));
   http::Client client(*plain, connection.url);
   WEIR_CO_CHECK(co_await client.set_up_tls(connection.tls));
   const NodeClient context{*plain, client, authorization, timeout};

@@ -19,14 +19,17 @@ struct NodeArgs {
 
 inline constexpr std::string_view kDefaultUrl = "http://localhost:8080";
 
+// The value of WEIR_ACCESS_TOKEN, for a node without authentication on another machine. Empty if it is not set.
+std::string access_token_of_environment();
+
 struct NodeClient {
   runtime::Environment& env;
   http::Client& client;
   std::string authorization = {};  // value of the Authorization header
   Duration timeout = 60s;          // timeout of each request
 
-  // Returns the response body. Errors: kSaslAuthenticationFailed for status 401 and kInvalidArgument for any other error status,
-  // with the node's message; any error from http::Client::send().
+  // Returns the response body. Errors: kPermissionDenied without the right access token, kSaslAuthenticationFailed for another
+  // status 401 and kInvalidArgument for any other error status, with the node's message; any error from http::Client::send().
   Task<Result<std::string>> call(std::string method, std::string target, std::string body, std::string content_type) const;
   Task<Result<codec::JsonValue>> get(std::string target) const;
 };

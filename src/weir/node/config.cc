@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/connect/owner_access.h"
 #include "weir/node/ignored_settings.h"
 #include "weir/node/join/cluster_config.h"
 #include "weir/node/listeners.h"
@@ -167,6 +168,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   GatheredSettings gathered = gather_settings(input);
   WEIR_ASSERT(!input.is_temporary || input.data_dir.has_value());
   if (input.is_temporary) apply_temporary_settings(gathered);
+  if (input.is_insecure) gathered.settings.try_emplace("weir.access.token.required", Setting{"false", "--insecure"});
   const Settings& settings = gathered.settings;
   Problems problems = std::move(gathered.problems);
   Configuration chosen;
@@ -216,6 +218,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
       (!options.mqtt || is_loopback(options.mqtt->bind.host)) &&
       (!options.http || (is_loopback(options.http->bind.host) && !options.http->proxy.url));
   options.engine = read_engine_options(settings, input, state_dir, is_loopback_only, problems);
+  options.server.guards_node_state = connect::has_owners_choice(options.engine.connector_access) && !input.is_insecure;
   if (options.http) options.engine.sender.console_url = console_url_of(*options.http);
   if (number_of(settings, "weir.shards") == 0) {
     problems.push_back(problem_at(where_set(settings, "weir.shards"), "weir.shards = 0 is invalid: expected 1 to 64, or -1 for one per CPU"));

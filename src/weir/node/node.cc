@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/base/loopback.h"
 #include "weir/node/auth/audit_writer.h"
 #include "weir/node/auto_balance.h"
 #include "weir/node/broker.h"
@@ -21,6 +22,14 @@ namespace {
 
 constexpr Duration kStartGrace = 2s;  // for a start that somebody wants to end: one that waits for others would never
 
+// A container advertises localhost for the clients on its host, beside names that only other containers resolve.
+std::string link_host_of(const NodeOptions& options) {
+  for (size_t i = 0; i < options.advertised.size(); ++i) {
+    if (!options.server.listeners[i].serves_controller && is_loopback_address(options.advertised[i].host)) return "localhost";
+  }
+  return address_for_clients(options).host;
+}
+
 }  // namespace
 
 Node::Node(runtime::Environment environment, NodeOptions options)
@@ -32,14 +41,18 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   const Broker& broker = add<Broker>(around_, *directories_, *controller_, encryption.certificates());
   broker_ = &broker;
   const BrokerAccessControl& gatekeeper = add<BrokerAccessControl>(around_, broker);
-  entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption);
+  const DoorSecurity& doors = around_.options.doors;
+  const bool has_token = !doors.asks && doors.requires_token && doors.is_reachable && around_.options.is_broker;
+  const AccessTokenFile& token_file =
+      add<AccessTokenFile>(around_.environment, has_token ? std::optional(doors.token) : std::nullopt, around_.options.state_dir);
+  entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption, token_file);
   add<AuditWriter>(around_, broker);
   parts_.push_back(make_snapshot_recorder(around_, broker));
   parts_.push_back(make_cluster_saver(around_, broker));
   parts_.push_back(make_mirror_service(around_, broker));
   sql_ = &add<SqlService>(around_, broker, *entrance_);
   const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
-  sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir,
+  sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, token_file, entrance_.get(), around_.options.state_dir,
                               around_.options.postgres_sessions_per_user_max);
   sql_->advertise(*sql_door_);
   web_ = &add<Web>(around_, *directories_, *controller_, broker, *sql_, *entrance_);
@@ -129,6 +142,11 @@ void Node::announce() const {
   if (const auto pages = http()) where += fmt::format("{}://{}, ", options.http->is_encrypted ? "https" : "http", pages->text());
   if (const runtime::ShardPool* const shards = options.server.shards)
     environment.log.info("using up to {} shards (weir.shards)", shards->size());
+  if (const AccessTokenFile& file = entrance_->token_file; file.token() != nullptr) {
+    const auto pages = http();
+    // A warning, because containers often hide the other levels.
+    environment.log.warning("{}", file.announcement(pages ? console_link_of(*options.http, pages->port, link_host_of(options)) : ""));
+  }
   environment.log.info("weir {} is ready in {} ms: {}data {} (cluster {})", kVersion, took.count() / 1'000'000, where,
                        fmt::join(options.logs.dirs, ", "), options.server.cluster_id);
 }

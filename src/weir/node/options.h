@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/auth/access_token.h"
 #include "weir/auth/client_login.h"
 #include "weir/base/ids.h"
 #include "weir/base/time.h"
@@ -92,11 +93,19 @@ struct ListenerTls {
   std::vector<std::string> names;  // for which our own authority signs, where no certificate is configured
 };
 
+struct AccessTokenOptions {
+  auth::Secret configured = {};  // empty: it is generated
+  auth::AccessTokenRules rules = {};
+};
+
 // Of the doors for HTTP and SQL.
 struct DoorSecurity {
   bool asks = false;               // who comes: as some of Kafka's listeners do
   std::optional<ListenerTls> tls;  // where one of them speaks it
   std::shared_ptr<const oauth::OidcSettings> oidc = nullptr;  // null without single sign-on
+  bool requires_token = false;  // weir.access.token.required
+  bool is_reachable = false;    // by other machines, directly or through a reverse proxy
+  AccessTokenOptions token = {};
 };
 
 // How this node speaks to others of its cluster.

@@ -18,15 +18,17 @@ struct Kind {
   std::string_view warning;
   // With "s" appended, it selects TLS. PostgreSQL clients negotiate TLS after connecting, so their listener has no scheme.
   std::string_view scheme;
+  bool takes_token = false;
 };
-constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is reachable from other machines", "http"};
-constexpr Kind kPostgres{"weir.postgres.listener", kDefaultPostgresPort, 3,
-                         "the SQL listener {} is reachable from other machines", ""};
+constexpr Kind kHttp{"weir.http.listener", kDefaultHttpPort, 2, "http://{} is reachable from other machines", "http", true};
+constexpr Kind kPostgres{
+    "weir.postgres.listener", kDefaultPostgresPort, 3, "the SQL listener {} is reachable from other machines", "", true};
 constexpr Kind kRegistryListener{"weir.registry.listener", 0, 0, "the schema registry {} is reachable from other machines",
                                  "http"};
 constexpr Kind kMqttListener{"weir.mqtt.listener", 0, 0, "the MQTT listener {} is reachable from other machines", "mqtt"};
 // It has its own authentication, and is meant to be reached.
 constexpr Kind kEndpointListener{"weir.endpoints.listener", 0, 0, "", "http"};
+constexpr std::string_view kAccessToken = "weir.access.token";
 constexpr std::string_view kAuditRequired = "weir.audit.required";
 constexpr std::string_view kPublicUrl = "weir.http.public.url";
 constexpr std::string_view kTrustedProxies = "weir.http.trusted.proxies";
@@ -48,6 +50,7 @@ class ServiceListenerChooser {
                                  kAuditRequired)));
     }
     chosen_.security.oidc = read_oidc_options(settings_, chosen_.security.asks, problems_);
+    chosen_.security.requires_token = number_of(settings_, "weir.access.token.required") == 1;
     read_proxy();
     chosen_.http = choose(kHttp);
     add_proxy();
@@ -64,6 +67,8 @@ class ServiceListenerChooser {
                            (chosen_.endpoints && chosen_.endpoints->listener.is_encrypted) ||
                            (chosen_.security.asks && reached(chosen_.postgres));
     if (wants_tls) secure();
+    chosen_.security.is_reachable = reached(chosen_.http) || reached(chosen_.postgres) || (chosen_.http && is_proxied());
+    chosen_.security.token = read_token(reached(chosen_.registry));
     return std::move(chosen_);
   }
 
@@ -71,6 +76,24 @@ class ServiceListenerChooser {
   void reject(std::string_view option, std::string_view value, std::string_view reason) {
     problems_.push_back(
         problem_at(where_set(settings_, option), fmt::format("invalid value \"{}\" for {}: {}", value, option, reason)));
+  }
+
+  bool is_proxied() const { return proxy_.url || !proxy_.trusted.empty(); }
+
+  // The schema registry is as open as the records that it describes. A proxy on this machine connects like any other user.
+  AccessTokenOptions read_token(bool is_registry_reached) {
+    auth::Secret token(text_of(settings_, kAccessToken));
+    if (!token.empty() && !auth::AccessToken::is_well_formed(token.reveal())) {
+      problems_.push_back(problem_at(
+          where_set(settings_, kAccessToken),
+          fmt::format("invalid value for {}: expected {} to {} letters, digits, hyphens, periods, underscores and tildes",
+                      kAccessToken, auth::AccessToken::kLengthMin, auth::AccessToken::kLengthMax)));
+    }
+    const bool is_kafka_reached = std::ranges::any_of(listeners_.listeners, [](const server::ListenerOptions& one) {
+      return !one.serves_controller && !is_loopback(one.bind.host);
+    });
+    return {.configured = std::move(token),
+            .rules = {.exempts_other_accounts = !is_proxied(), .exempts_registry = is_kafka_reached || is_registry_reached}};
   }
 
   uint64_t upload_memory_bytes() const {
@@ -155,6 +178,7 @@ class ServiceListenerChooser {
       chosen_.warnings.push_back(problem_at(where_set(settings_, kPublicUrl), text));
     };
     if (!chosen_.security.asks) {
+      if (chosen_.security.requires_token) return;
       warn_that(fmt::format("{} does not require authentication unless the proxy does; see docs/security.md", published));
     } else if (proxy_.trusted.empty()) {
       warn_that(fmt::format("ACLs, login throttling and the audit log see the proxy's address for all clients of {}; set {}",
@@ -200,6 +224,7 @@ class ServiceListenerChooser {
     if (is_loopback(listener.bind.host) || kind.warning.empty()) return;
     const std::string reached = fmt::format(fmt::runtime(kind.warning), listener.bind.text());
     if (!chosen_.security.asks) {
+      if (kind.takes_token && chosen_.security.requires_token) return;
       chosen_.warnings.push_back(
           problem_at(where_set(settings_, kind.option), reached + " and does not require authentication; see docs/security.md"));
     } else if (!kind.scheme.empty() && !listener.is_encrypted && (kind.scheme != "http" || proxy_.trusted.empty())) {

@@ -1,7 +1,7 @@
 // Derives the HTTP, PostgreSQL, schema registry, MQTT and endpoint listeners from the configuration: addresses, TLS and
 // authentication.
 //
-// - They require authentication if any Kafka listener does.
+// - They require authentication if any Kafka listener does. Otherwise, other machines need the access token for HTTP and SQL.
 // - A listener that requires authentication and is reachable from other machines uses TLS. A scheme in its address, such as
 //   https:// or http://, overrides this.
 #pragma once

@@ -28,7 +28,11 @@ TEST(ServiceListeners, proxy_options_are_applied) {
   EXPECT_EQ(proxy.trusted.size(), 2u);
   EXPECT_THAT(proxied.warnings, testing::Not(warns("without TLS")));
   EXPECT_THAT(configure_services(secure).value().warnings, warns("set weir.http.trusted.proxies"));
-  EXPECT_THAT(configure_services("weir.http.public.url=http://a\n").value().warnings, warns("does not require authentication"));
+  const std::string published = "weir.http.public.url=http://a\n";
+  const DoorSecurity doors = configure_services(published).value().options.doors;
+  EXPECT_TRUE(doors.requires_token && doors.is_reachable && !doors.token.rules.exempts_other_accounts);
+  EXPECT_THAT(configure_services(published + "weir.access.token.required=false\n").value().warnings,
+              warns("does not require authentication"));
 }
 
 // Property: an unusable proxy option prevents startup. Fails if a mistyped range or a base path that hides the node's own paths

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "weir/auth/access_control.h"
+#include "weir/auth/access_token.h"
 #include "weir/pgwire/connection.h"
 #include "weir/pgwire/session_start.h"
 
@@ -24,6 +25,8 @@ class ServerContext {
   virtual ~ServerContext() = default;
   // Null when authentication is off.
   virtual const auth::AccessControl* access_control() const = 0;
+  // While authentication is off, the password of the clients that its rules do not exempt. Null if none is required.
+  virtual const auth::AccessToken* access_token() const { return nullptr; }
   // Whether the node has a certificate.
   virtual bool can_encrypt() const = 0;
   // Wraps `plain` in TLS.

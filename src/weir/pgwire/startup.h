@@ -44,8 +44,10 @@ class Startup {
   Task<Result<void>> admit();
   // With token authentication, sets `user` to the token's subject.
   Task<Result<void>> authenticate(const auth::AccessControl* access_control, std::string* user);
+  // While authentication is off: checks the access token if the client needs it. Returns whether the client is the owner.
+  Task<Result<bool>> check_without_users(const std::string* user);
   // These return false if the credentials are wrong.
-  Task<Result<bool>> authenticate_scram(const auth::AccessControl* access_control, const std::string* user);
+  Task<Result<bool>> authenticate_scram(const auth::Credentials* credentials, const std::string* user);
   Task<Result<bool>> authenticate_token(auth::BearerTokenValidator* provider, std::string* user);
   // Sends a FATAL error and returns it.
   Task<Result<void>> send_fatal(SqlState state, ErrorCode reason, std::string message);

@@ -8,6 +8,7 @@
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
 #include "weir/command/data_dir.h"
+#include "weir/command/node_client.h"
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/command/words.h"
@@ -158,7 +159,15 @@ Result<void> connect(Client& client, const SqlArgs& args) {
   } else {
     return connect_to_local(client, args.data_dir);
   }
+  if (address.password.empty()) address.password = auth::Secret(command::access_token_of_environment());
+  const bool lacks_password = config.empty() && address.password.empty();
   const Result<void> connected = client.connect(std::move(address), kRemoteConnectTimeout);
+  if (!connected && lacks_password && connected.error().code() == ErrorCode::kSaslAuthenticationFailed) {
+    return fail(
+        connected.error().code(),
+        connected.error().message() +
+            "\nuse weir login or --command-config; for a node without users, set WEIR_ACCESS_TOKEN to the token in its log");
+  }
   const bool is_self_explanatory = connected || connected.error().code() == ErrorCode::kInvalidRequest ||
                                    connected.error().code() == ErrorCode::kSaslAuthenticationFailed;
   if (is_self_explanatory) return connected;

@@ -1,5 +1,5 @@
 // The login session; see docs/http.md, "Logins". The browser holds an HttpOnly cookie, and this module holds the matching key,
-// which is sent with every request. All tabs of a browser share the session.
+// which is sent with every request. All tabs of a browser share the session. On a node without users, the key is its access token.
 import { base_path } from './base_path.js';
 import { route } from './route.svelte.js';
 import { stored_key } from './session_key.js';
@@ -21,12 +21,15 @@ interface NewSession extends SessionInfo {
   logout_url?: string;
 }
 
+const kWithoutUsers: SessionInfo = { user: null, sees_node: true, creates: true };
+
 class Login {
   // null until known.
   is_logged_in = $state<boolean | null>(null);
   user = $state<string | null>(null);
   sees_node = $state(true);
   creates = $state(true);
+  needs_token = $state(false); // the node has no users, and asks this browser for its access token
   has_ended = $state(false); // the session that this page started with has ended
   logout_message = $state<string | null>(null); // the message to show after logout
   error = $state<string | null>(null); // why the last login failed
@@ -35,6 +38,9 @@ class Login {
   // Looks for an existing session. If the node is unreachable or has no login endpoint, the pages are shown without a login.
   async begin(): Promise<void> {
     if (is_callback()) await this.#finish_sign_on();
+    const linked = route.page === 'overview' ? route.query.get('token') : null;
+    if (linked != null) route.set_query({ token: null });
+    if (linked) await this.#accept_token(linked);
     this.key = stored_key.current();
     let response = await this.#request('GET');
     if (response?.status === 401) {
@@ -43,11 +49,14 @@ class Login {
     }
     stored_key.share(() => location.reload());
     if (response?.status === 401) {
+      this.needs_token = ((await response.json().catch(() => ({}))) as { needs_token?: boolean }).needs_token === true;
+      if (!this.needs_token && linked) this.error = null;
       this.is_logged_in = false;
       return;
     }
     const current = response?.ok ? ((await response.json().catch(() => null)) as SessionInfo | null) : null;
-    this.#apply(current ?? { user: null, sees_node: true, creates: true });
+    this.needs_token = current?.user === null && this.key !== '';
+    this.#apply(current ?? kWithoutUsers);
   }
 
   // Logs in, or sets `error`.
@@ -57,6 +66,22 @@ class Login {
     // Reload so that none of the previous user's data remains visible.
     if (this.has_ended) location.reload();
     else this.#apply(session);
+  }
+
+  // Logs in, or sets `error`.
+  async log_in_with_token(token: string): Promise<void> {
+    if (!(await this.#accept_token(token.trim()))) return;
+    if (this.has_ended) location.reload();
+    else this.#apply(kWithoutUsers);
+  }
+
+  // Stores the token if the node accepts it, so that a wrong link does not end the session of the other tabs.
+  async #accept_token(token: string): Promise<boolean> {
+    this.key = encodeURIComponent(token); // a header cannot hold every character, and a valid token needs no escapes
+    const response = await this.#request('GET');
+    if (response?.ok) stored_key.set(this.key);
+    else this.error = response ? 'invalid access token' : kConnectionError;
+    return response?.ok === true;
   }
 
   // Returns null if the node is unreachable.
@@ -104,7 +129,7 @@ class Login {
 
   // Called when a response has status 401.
   ended(): void {
-    if (!this.is_logged_in || !this.user) return;
+    if (!this.is_logged_in || !(this.user || this.needs_token)) return;
     this.has_ended = true;
     this.is_logged_in = false;
   }

@@ -11,10 +11,10 @@
   let is_busy = $state(false);
   let has_sign_on = $state<boolean | null>(null);
   let is_redirecting = $state(false);
-  let first: HTMLInputElement;
+  let first = $state<HTMLInputElement>();
   let second: HTMLInputElement;
 
-  $effect(() => first.focus());
+  $effect(() => (first ?? second).focus());
   $effect(() => {
     if (has_sign_on != null) return;
     const ask = async () => (has_sign_on = (await login.offers_sign_on()) ?? has_sign_on);
@@ -33,7 +33,7 @@
     event.preventDefault();
     if (is_busy) return;
     is_busy = true;
-    await login.log_in(user, password);
+    await (login.needs_token ? login.log_in_with_token(password) : login.log_in(user, password));
     is_busy = false;
     if (login.error) second?.select();
   };
@@ -47,7 +47,7 @@
         ? sentence_of(login.logout_message)
         : login.has_ended
           ? 'Your session has ended.'
-          : 'This node requires authentication.'}
+          : `This node requires ${login.needs_token ? 'its access token' : 'authentication'}.`}
     </p>
   </div>
   {#if sentence}
@@ -62,25 +62,34 @@
     </div>
   {/if}
   <form class="login" onsubmit={log_in}>
+    {#if !login.needs_token}
+      <label>
+        User <input
+          type="text"
+          bind:this={first}
+          bind:value={user}
+          autocomplete="username"
+          autocapitalize="none"
+          spellcheck="false"
+          required />
+      </label>
+    {/if}
     <label>
-      User <input
-        type="text"
-        bind:this={first}
-        bind:value={user}
-        autocomplete="username"
-        autocapitalize="none"
-        spellcheck="false"
-        required />
-    </label>
-    <label>
-      Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required />
+      {login.needs_token ? 'Access token' : 'Password'}
+      <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required />
     </label>
     <button class={['b', { main: !has_sign_on }]} disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
   </form>
-  <p class="note">
-    Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code>
-    on the node.
-  </p>
+  {#if login.needs_token}
+    <p class="note">
+      The node logs a link with the token at startup. For a container, run <code>docker logs NAME</code>.
+    </p>
+  {:else}
+    <p class="note">
+      Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code>
+      on the node.
+    </p>
+  {/if}
 </main>
 
 <!-- prettier-ignore -->

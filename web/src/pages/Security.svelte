@@ -17,6 +17,7 @@
 <div class="head">
   <h1>Security</h1>
   {#if login.user}<p class="say">You are logged in as <code>{login.user}</code>.</p>
+  {:else if login.needs_token}<p class="say">You are logged in with the access token, which has all permissions.</p>
   {:else}<p class="say">This console does not require authentication.</p>{/if}
 </div>
 <Tabs label="Parts of the page" {tabs} current={tab} />

@@ -45,12 +45,15 @@
   {/if}
   <div class="tools">
     {#if login.is_logged_in}
-      <p id="inflow" title="Incoming records on this node" class={['opt', { crowded: login.user }]}>{flows}</p>
+      <p id="inflow" title="Incoming records on this node" class={['opt', { crowded: login.user || login.needs_token }]}
+        >{flows}</p>
       <button class="b" onclick={search} aria-label="Search" aria-keyshortcuts="Control+K" title="Search (Ctrl K)">
         <Icon name="search" />
       </button>
       {#if login.user}
         <p class="reader" title="Logged in as {login.user}"><span class="sr">Logged in as</span> {login.user}</p>
+      {/if}
+      {#if login.user || login.needs_token}
         <button class="b" onclick={() => void login.log_out()}>Log out</button>
       {/if}
       <button class="b" onclick={() => live.pause(!live.paused)}>

@@ -73,12 +73,15 @@ void check_listeners(const std::string& subject, const Options& options, Finding
     warn("allow.everyone.if.no.acl.found=true: all users can access resources that have no ACLs",
          "set it to false after creating the ACLs");
   }
-  if (const std::string_view url = option_of(options, "weir.http.public.url"); !url.empty() && !has_rules && !authenticates) {
+  const bool has_token = option_of(options, "weir.access.token.required") == "true";
+  if (const std::string_view url = option_of(options, "weir.http.public.url");
+      !url.empty() && !has_rules && !authenticates && !has_token) {
     warn(fmt::format("a reverse proxy publishes the HTTP API at {} without authentication by the node", url),
          "enable authentication on the node or in the proxy; see docs/security.md");
   }
   for (const std::string_view listener :
        {"weir.http.listener", "weir.postgres.listener", "weir.registry.listener", "weir.mqtt.listener"}) {
+    if (has_token && (listener == "weir.http.listener" || listener == "weir.postgres.listener")) continue;
     std::string_view address = option_of(options, listener);
     if (address.starts_with("https://") || address.empty()) continue;
     if (const size_t end = address.find("://"); end != std::string_view::npos) address.remove_prefix(end + 3);

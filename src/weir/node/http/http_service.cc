@@ -36,7 +36,7 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
       registry_routes_(options.registry, http::CsrfGuard(allowed_host_names(options)), authenticated_handler(options.quotas)),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)), registry_routes_,
                     options.fallback, options.provider, options.revoked_logins, console::built_assets(), options.sign_on,
-                    options.limits),
+                    options.limits, options.token),
       start_gate_(start_gate_for(options, auth_handler_)),
       owner_start_gate_(start_gate_for(options, owner_handler_)),
       registry_errors_(start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),

@@ -40,6 +40,7 @@ struct HttpServiceOptions {
   runtime::ShardPool* shards = nullptr;  // they decompress and parse large bodies
   http::Limits limits = {};
   http::ConnectionObserver* connection_observer = nullptr;
+  const auth::AccessToken* token = nullptr;
 };
 
 class HttpService {

@@ -76,7 +76,8 @@ Task<Result<void>> Web::open() {
                                                                    .sign_on = sign_on_.get(),
                                                                    .shards = options.server.shards,
                                                                    .limits = options.http->limits,
-                                                                   .connection_observer = descriptor_share_.get()});
+                                                                   .connection_observer = descriptor_share_.get(),
+                                                                   .token = security_.token_file.token()});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (options.registry)
     WEIR_CO_CHECK(co_await http_service_->listen_for_registry(options.registry->bind, tls_network(*options.registry)));

@@ -12,10 +12,12 @@ constexpr std::string_view kSocketName = ".s.PGSQL.";  // followed by the port, 
 }  // namespace
 
 PgService::PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
-                     const ServiceSecurity* security, std::string owner_dir, int64_t sessions_per_user_max)
+                     const AccessTokenFile& token_file, const ServiceSecurity* security, std::string owner_dir,
+                     int64_t sessions_per_user_max)
     : environment_(environment),
       options_(std::move(options)),
       backend_(backend),
+      token_file_(token_file),
       security_(security),
       owner_dir_(std::move(owner_dir)),
       server_(environment_, *this, sessions_per_user_max),

@@ -17,10 +17,10 @@ namespace weir::node {
 
 class PgService final : public Component, public pgwire::ServerContext {
  public:
-  // Without `options` it does not listen. Without `security` it does not authenticate. With authentication, the owner of the
-  // process gets a Unix socket in `owner_dir`. The arguments outlive the service.
+  // Without `options` it does not listen. Without `security` it checks only the access token. With authentication, the owner of
+  // the process gets a Unix socket in `owner_dir`. The arguments outlive the service.
   PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
-            const ServiceSecurity* security = nullptr, std::string owner_dir = {},
+            const AccessTokenFile& token_file, const ServiceSecurity* security = nullptr, std::string owner_dir = {},
             int64_t sessions_per_user_max = pgwire::Server::kConnectionsMax);
 
   Task<Result<void>> open() override;
@@ -30,6 +30,7 @@ class PgService final : public Component, public pgwire::ServerContext {
   std::optional<runtime::Endpoint> endpoint() const;
 
   const auth::AccessControl* access_control() const override;
+  const auth::AccessToken* access_token() const override { return token_file_.token(); }
   bool can_encrypt() const override;
   std::unique_ptr<runtime::Stream> encrypt(std::unique_ptr<runtime::Stream> plain) override;
   pgwire::SessionRunner& session_runner() override { return backend_; }
@@ -43,6 +44,7 @@ class PgService final : public Component, public pgwire::ServerContext {
   runtime::Environment environment_;
   std::optional<HttpOptions> options_;
   pgwire::SessionRunner& backend_;
+  const AccessTokenFile& token_file_;
   const ServiceSecurity* security_;
   const std::string owner_dir_;
   pgwire::Server server_;

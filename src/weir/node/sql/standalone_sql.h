@@ -25,6 +25,7 @@ struct StandaloneSqlOptions {
   std::string host_name = {};  // for the default of EngineOptions::member
   std::optional<EndpointOptions> endpoints = {};
   std::optional<tls::Settings> endpoint_tls = {};
+  std::optional<AccessTokenOptions> token = {};  // its clients act as the owner
 };
 
 // Serves until `stop`. Fails if the engine cannot be opened, a SQL statement fails, or a port cannot be bound. In a group,
