@@ -63,6 +63,22 @@ TEAM_QUERIES = [
     "SELECT id FROM invoices WHERE NOT (total * :rate < 0 OR who <> :me)",
 ]
 
+ORDERS = "SELECT id FROM (SELECT id, who, code::int AS code FROM orders) o"
+SAME_CODE = "FROM parts WHERE code::int = o.code AND id >= o.id"
+# The end of a query on ORDERS, and the IDs that it returns to Ann. The casts of both the outer and the inner code can fail.
+CORRELATED = {
+    f"WHERE EXISTS (SELECT {SAME_CODE})": [1],
+    f"WHERE NOT EXISTS (SELECT {SAME_CODE})": [2],
+    f"WHERE (SELECT count(*) {SAME_CODE}) = 0": [2],
+    f"WHERE id + 5 NOT IN (SELECT id {SAME_CODE})": [1, 2],
+    f"WHERE NOT EXISTS (SELECT {SAME_CODE} UNION ALL SELECT FROM parts WHERE id > o.code)": [2],
+    f"WHERE NOT EXISTS (SELECT FROM (SELECT DISTINCT who {SAME_CODE}) d JOIN parts USING (who))": [2],
+    f"WHERE NOT EXISTS (SELECT FROM parts p WHERE id <= o.id AND EXISTS (SELECT {SAME_CODE} AND id >= p.id))": [2],
+    "WHERE (SELECT count(*) FROM parts WHERE code::int + 0 = o.code + 0) = 0": [2],
+    "WHERE NOT EXISTS (SELECT FROM parts WHERE code::int > o.code + 15)": [2],
+    ", LATERAL (SELECT count(*) AS n FROM parts WHERE code::int = o.code) l WHERE n = 0": [2],
+}
+
 
 class EndpointTest(NodeTest):
     maxDiff = None
@@ -328,6 +344,43 @@ class CallTest(EndpointTest):
                 f"CREATE ENDPOINT nearest {parameters} AS {PRICED}"
                 f" SELECT name FROM priced p ASOF JOIN tiers t ON p.total >= t.total {MINE}"
             )
+
+    def test_errors_in_correlated_subqueries(self):
+        """Fails if an inner row with an error is dropped, or if the error of another caller's row changes a response."""
+        self.start(";".join(f"CREATE TABLE {name} (id int PRIMARY KEY, who text, code text)" for name in ("orders", "parts")))
+        self.node.query(
+            "INSERT INTO orders VALUES (1, 'ann', '10'), (2, 'ann', '20'), (3, 'bob', 'x')",
+            "INSERT INTO parts VALUES (1, 'ann', '10'), (3, 'bob', '30')",
+        )
+
+        def create(name, end):
+            # With OR, the rows of other callers reach the subquery.
+            query = f"{ORDERS} {end} AND (who = :me OR id / 1 < 0)"
+            self.node.query(f"CREATE ENDPOINT {name} (me text FROM CLAIM 'sub') AS {query}")
+
+        def ids(name):
+            return sorted(row["id"] for row in self.rows(f"/{name}", user="ann"))
+
+        for i, (end, expected) in enumerate(CORRELATED.items()):
+            with self.subTest(end):
+                create(f"q{i}", end)
+                self.assertEqual(ids(f"q{i}"), expected)
+                self.assertEqual(self.call(f"/q{i}", user="bob")[0], 400)
+        create("own", "WHERE NOT EXISTS (SELECT FROM parts WHERE code::int = o.code AND who LIKE o.who)")
+        self.node.query("INSERT INTO parts VALUES (6, 'bob', 'x')")
+        self.assertEqual(ids("own"), [2])
+        self.node.query("INSERT INTO parts VALUES (7, 'ann', 'x')")
+        self.assertEqual(self.call("/own", user="ann")[0], 400)
+        for i, end in enumerate(CORRELATED):
+            with self.subTest(end):
+                self.assertEqual(self.call(f"/q{i}", user="ann")[0], 400)
+        equal, less = "SELECT FROM parts WHERE code::int = o.code", "SELECT FROM parts WHERE id > o.code"
+        with self.assertRaisesRegex(Failure, "(?s)subquery with several parts could fail.*a subquery for each part"):
+            create("mixed", f"WHERE NOT EXISTS ({equal} UNION ALL {less})")
+        create("split", f"WHERE NOT EXISTS ({equal}) AND NOT EXISTS ({less})")
+        self.assertEqual(self.call("/split", user="ann")[0], 400)
+        self.node.query("DELETE FROM parts WHERE code = 'x'")
+        self.assertEqual(ids("split"), [2])
 
     def test_no_insert_on_hold(self):
         """Fails if a cluster that is handing over to its standby acknowledges a row."""

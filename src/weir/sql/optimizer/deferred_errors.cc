@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -24,6 +25,7 @@ using FailingPair = std::array<FailingRows, 2>;
 
 // Leaves room for the expressions that are added around it.
 constexpr uint32_t kDeferredDepthMax = columnar::kExpressionDepthMax - 20;
+constexpr auto kFailingClauseHint = "compute it in a materialized view, or apply arithmetic, casts and functions to its result";
 
 ExpressionPtr true_value() { return columnar::make_literal({{columnar::TypeKind::kBoolean}, true}); }
 ExpressionPtr has_a_value(const ExpressionPtr& value) { return checked_call("is not null", {value}); }
@@ -287,6 +289,43 @@ FailingRows with_possible_unmatched_rows(const PlanNode& join, FailingRows pairs
   return union_of_failing_rows(std::move(parts), *join.schema);
 }
 
+// For each branch of `plan`, the columns of domains (clause_subquery.cc) that `value` is a copy of, the nearest first. A domain
+// is the input of a join. So are the distinct results of EXISTS, but only the key that attaches them reads their columns.
+using Domains = std::set<std::vector<std::string>>;
+Domains domains_of(const PlanNode& plan, const ExpressionPtr& value, bool is_joined, std::vector<std::string> above = {}) {
+  using enum PlanNode::Kind;
+  const std::optional<size_t> column = as_column(*value);
+  if (!column || plan.inputs.empty() || plan.kind == kMatch) return {above};
+  if (plan.kind == kMap) return domains_of(*plan.inputs[0], plan.columns[*column], is_joined, above);
+  if (plan.kind == kGroup) {
+    const auto is_outer = [](const columnar::Field& field) { return field.name.starts_with("outer "); };
+    if (is_joined && std::ranges::all_of(plan.schema->fields, is_outer)) above.push_back(plan.schema->fields[*column].name);
+    return *column < plan.columns.size() ? domains_of(*plan.inputs[0], plan.columns[*column], false, above) : Domains{above};
+  }
+  Domains all;
+  size_t first = 0;
+  for (const PlanPtr& input : plan.inputs) {
+    if (*column >= first && *column - first < input->schema->fields.size())
+      all.merge(domains_of(*input, column_of(*input->schema, *column - first), plan.kind == kJoin, above));
+    if (plan.kind == kJoin) first += input->schema->fields.size();
+  }
+  return all.empty() ? Domains{above} : all;
+}
+
+// A key may pair a correlated subquery with its own outer value, whose error concerns only that outer row. But where the domain
+// was removed (decorrelate.h), an inner value takes its place, whose error concerns any outer row.
+enum class RightValue : uint8_t { kSame, kOther, kMixed };
+RightValue right_value_of(const PlanNode& join, const streams::JoinKey& key, bool can_left_fail) {
+  const Domains left = domains_of(*join.inputs[0], key.left, true);
+  Domains right = domains_of(*join.inputs[1], key.right, false);
+  const bool has_other = right.erase(Domains::value_type()) > 0;
+  for (const std::vector<std::string>& path : right) {
+    if (!left.contains(path) && !left.contains(std::vector(path.begin() + 1, path.end()))) return RightValue::kMixed;
+  }
+  if (right.empty() || !can_left_fail) return RightValue::kOther;
+  return has_other ? RightValue::kMixed : RightValue::kSame;
+}
+
 // The keys of a join, over the plans of its sides.
 struct FailingJoinKeys {
   FailingJoinKeys(const PlanNode& join, const FailingPair& sides) : conditions(columnar::conjuncts_of(join.condition)) {
@@ -296,11 +335,12 @@ struct FailingJoinKeys {
       const FailingValue left = sides[0].value_of(key.left);
       const FailingValue right = sides[1].value_of(key.right);
       all.push_back({left.value, right.value, key.nulls_equal});
-      // Such a key pairs the rows of a correlated subquery with the outer row whose value they have.
-      const bool is_same_value = key.nulls_equal && left.failure != nullptr && right.failure != nullptr;
-      if (is_same_value || (left.failure == nullptr && right.failure == nullptr)) {
+      const RightValue kind =
+          key.nulls_equal && right.failure != nullptr ? right_value_of(join, key, left.failure != nullptr) : RightValue::kOther;
+      is_mixed = is_mixed || kind == RightValue::kMixed;
+      if (kind == RightValue::kSame || (left.failure == nullptr && right.failure == nullptr)) {
         safe.push_back(all.back());
-        if (is_same_value) safe.push_back(all.emplace_back(left.failure, right.failure, true));
+        if (kind == RightValue::kSame) safe.push_back(all.emplace_back(left.failure, right.failure, true));
         is_selective = is_selective || (!columns_read(*key.left).empty() && !columns_read(*key.right).empty());
         continue;
       }
@@ -313,6 +353,7 @@ struct FailingJoinKeys {
 
   std::vector<streams::JoinKey> all;
   std::vector<streams::JoinKey> safe;
+  bool is_mixed = false;                               // one is RightValue::kMixed
   bool is_selective = false;                           // one of `safe` compares columns of both sides
   std::vector<ExpressionPtr> conditions;               // that of the join, and the other keys; over the join's columns
   std::array<std::vector<ExpressionPtr>, 2> failures;  // of the other keys, by side
@@ -323,10 +364,11 @@ class ErrorDeferral {
   ErrorDeferral(const SourceText& text, Span at) : text_(text), at_(at) {}
 
   // The result has no condition. If it cannot fail, its plan has exactly the columns of `plan`.
-  Result<FailingRows> rows_of(const PlanPtr& plan) {
+  Result<FailingRows> rows_of(const PlanPtr& plan, bool is_correlated = false) {
+    const bool has_domain = is_correlated || std::ranges::any_of(plan->join_keys, &streams::JoinKey::nulls_equal);
     std::vector<FailingRows> inputs;
     for (const PlanPtr& input : plan->inputs) {
-      WEIR_TRY(inputs.emplace_back(), rows_of(input));
+      WEIR_TRY(inputs.emplace_back(), rows_of(input, has_domain));
     }
     const StepOperations operations(*plan);
     if (!operations.can_fail() && std::ranges::none_of(inputs, &FailingRows::can_fail)) {
@@ -339,7 +381,7 @@ class ErrorDeferral {
       return too_deep();
     // A group must directly follow the windows of its sessions.
     if (plan->kind == PlanNode::Kind::kWindow) return window(*plan, std::move(inputs[0]));
-    WEIR_TRY(const FailingRows rows, rewritten(*plan, std::move(inputs)));
+    WEIR_TRY(const FailingRows rows, rewritten(*plan, std::move(inputs), is_correlated));
     return rows.computed(*plan->schema);
   }
 
@@ -350,14 +392,14 @@ class ErrorDeferral {
   }
 
  private:
-  std::unexpected<Error> unsupported(std::string_view clause) const {
+  std::unexpected<Error> unsupported(std::string_view clause, std::string_view hint = kFailingClauseHint) const {
     return text_.error_at(
         at_, SqlState::kFeatureNotSupported,
         fmt::format("{} could fail for a row that the caller of the endpoint may not see, which would reveal its values", clause),
-        "compute it in a materialized view, or apply arithmetic, casts and functions to its result");
+        std::string(hint));
   }
 
-  Result<FailingRows> rewritten(const PlanNode& step, std::vector<FailingRows> inputs) const {
+  Result<FailingRows> rewritten(const PlanNode& step, std::vector<FailingRows> inputs, bool is_correlated) const {
     using enum PlanNode::Kind;
     switch (step.kind) {
       case kMap: return deferred_map(step, inputs[0]);
@@ -365,7 +407,7 @@ class ErrorDeferral {
       case kUnnest: return deferred_unnest(step, std::move(inputs[0]));
       case kGroup: return deferred_group(step, inputs[0]);
       case kRank: return deferred_rank(step, std::move(inputs[0]));
-      case kJoin: return join(step, {std::move(inputs[0]), std::move(inputs[1])});
+      case kJoin: return join(step, {std::move(inputs[0]), std::move(inputs[1])}, is_correlated);
       case kMatch: return unsupported("MATCH_RECOGNIZE");
       default: return unsupported("the comparison of a view with now()");
     }
@@ -381,9 +423,13 @@ class ErrorDeferral {
     return rows;
   }
 
-  // A row whose key has failed is joined a second time, on the other keys.
-  Result<FailingRows> join(const PlanNode& step, const FailingPair& sides) const {
+  // A row whose key has failed is joined a second time, on the other keys. Below the join with a correlated subquery, this is
+  // done even without other keys, so that an outer value never gets the error of another value.
+  Result<FailingRows> join(const PlanNode& step, const FailingPair& sides, bool is_correlated) const {
     const FailingJoinKeys keys(step, sides);
+    if (keys.is_mixed)
+      return unsupported("the outer value of a subquery with several parts",
+                         "write a subquery for each part, use TRY_CAST, or compute the value in a materialized view");
     PlanNode matches = step;
     matches.join_keys = keys.all;
     // The current rows are all rows of an ad hoc query.
@@ -411,7 +457,8 @@ class ErrorDeferral {
       on_safe_keys.keeps_left = on_safe_keys.keeps_right = false;
       on_safe_keys.join_keys = keys.safe;
       on_safe_keys.condition = must_succeed(columnar::make_junction("and", keys.conditions));
-      parts.push_back(keys.is_selective ? failing_pairs(on_safe_keys, failed) : with_unknown_match(step, side, failed[side]));
+      const bool is_paired = keys.is_selective || is_correlated;
+      parts.push_back(is_paired ? failing_pairs(on_safe_keys, failed) : with_unknown_match(step, side, failed[side]));
     }
     return with_possible_unmatched_rows(step, union_of_failing_rows(std::move(parts), *step.schema));
   }
