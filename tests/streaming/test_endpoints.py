@@ -348,13 +348,10 @@ class CallTest(EndpointTest):
     def test_errors_in_correlated_subqueries(self):
         """Fails if an inner row with an error is dropped, or if the error of another caller's row changes a response."""
         self.start(";".join(f"CREATE TABLE {name} (id int PRIMARY KEY, who text, code text)" for name in ("orders", "parts")))
-        self.node.query(
-            "INSERT INTO orders VALUES (1, 'ann', '10'), (2, 'ann', '20'), (3, 'bob', 'x')",
-            "INSERT INTO parts VALUES (1, 'ann', '10'), (3, 'bob', '30')",
-        )
+        self.node.query("INSERT INTO orders VALUES (1, 'ann', '10'), (2, 'ann', '20'), (3, 'bob', 'x')")
+        self.node.query("INSERT INTO parts VALUES (1, 'ann', '10'), (3, 'bob', '30')")
 
-        def create(name, end):
-            # With OR, the rows of other callers reach the subquery.
+        def create(name, end):  # with OR, the rows of other callers reach the subquery
             query = f"{ORDERS} {end} AND (who = :me OR id / 1 < 0)"
             self.node.query(f"CREATE ENDPOINT {name} (me text FROM CLAIM 'sub') AS {query}")
 
