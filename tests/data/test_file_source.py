@@ -58,7 +58,7 @@ class Lines(FileSourceTest):
         self.node.sql(example.replace("/var/log/shop", str(self.dir)))
         append(self.log, "INFO stopped\n")
         self.eventually(lambda: self.node.query("SELECT * FROM log_levels ORDER BY 1"), ["ERROR|1", "INFO|2"])
-        self.eventually(lambda: self.node.query("SHOW CONNECTORS"), ["app_log|source|file|running|0|0||3|0||"])
+        self.eventually(lambda: self.node.query("SHOW CONNECTORS"), ["app_log|source|file|running|0|0||3|0|||"])
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         metrics = opener.open(self.node.url + "/metrics").read().decode()
         self.assertIn('weir_connector_records_total{name="app_log",kind="source",connector="file"} 3\n', metrics)

@@ -147,7 +147,7 @@ class Values(PostgresSourceTest):
         self.node.start()
         self.assert_same("SELECT * FROM {}t")
         self.create_source("t", ", snapshot_chunk_rows = 7", verb="CREATE OR REPLACE")
-        self.assertIn('"planner":7', path.read_text())
+        self.assertIn('"planner":8', path.read_text())
         self.pg("UPDATE t SET n = 2 WHERE k = 'a'; DELETE FROM t WHERE k = 'b'")
         self.assert_same("SELECT * FROM {}t")
 

@@ -54,7 +54,7 @@ class SystemViewsTest(NodeTest):
         node.sql(f"""CREATE SOURCE app (n int) WITH (connector = 'file', path = '{node.work}/app.log', format = 'json');
             CREATE MATERIALIZED VIEW sizes AS SELECT topic, records FROM weir.topics WHERE topic LIKE 'orders%';
             CREATE SINK node_states AS SELECT node_id, is_up FROM weir.nodes WITH (topic = 'node_states')""")
-        self.shows(node, "SELECT name, connector, state, records FROM weir.connectors", "app|file|running|1")
+        self.shows(node, "SELECT name, connector, state, records, failing_since FROM weir.connectors", "app|file|running|1|")
         self.shows(node, "SELECT state, rows, unsent, memory_bytes > 0 FROM weir.views WHERE name = 'sizes'", "running|1||t")
         self.eventually(lambda: [json.loads(value)["is_up"] for _, value in node.sink_records("node_states")], [True])
         node.create_topic("orders2")

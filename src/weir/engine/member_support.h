@@ -14,9 +14,11 @@ struct MemberSupport {
     MemberSupport support{.state_level = placed_level.value_or(kUnannouncedStateLevel)};
     if (cluster && cluster->shares_objects) support.planner_version = cluster->planner_version;
     // A node that is down has no place in the placement, but may return with its release.
+    if (support.planner_version == 7) support.state_level = std::min(support.state_level, kStateLevelOfPlanner7);
     if (support.planner_version == 6) support.state_level = std::min(support.state_level, kStateLevelOfPlanner6);
     if (support.planner_version < 6) support.state_level = kUnannouncedStateLevel;
     // Only brokers announce a planner version. Other processes recognize an earlier release by its state level.
+    if (!cluster && placed_level == kStateLevelOfPlanner7) support.planner_version = 7;
     if (!cluster && placed_level == kStateLevelOfPlanner6) support.planner_version = 6;
     if (!cluster && placed_level == kUnannouncedStateLevel) support.planner_version = kUnannouncedPlannerVersion;
     return support;
@@ -24,6 +26,7 @@ struct MemberSupport {
 
   static constexpr uint64_t kUnannouncedStateLevel = 0;
   static constexpr uint64_t kStateLevelOfPlanner6 = 1;
+  static constexpr uint64_t kStateLevelOfPlanner7 = 2;
 
   int planner_version = sql::kPlannerVersion;  // an earlier release can neither run a later version's job nor change its catalog
   uint64_t state_level = kUnannouncedStateLevel;  // see streams::JobOptions::reader_level

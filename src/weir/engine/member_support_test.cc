@@ -11,7 +11,8 @@ TEST(MemberSupport, a_sql_process_follows_the_placement) {
   EXPECT_EQ(MemberSupport::of(std::nullopt, std::nullopt).state_level, 0U);
   EXPECT_EQ(MemberSupport::of(std::nullopt, 0).planner_version, 5);
   EXPECT_EQ(MemberSupport::of(std::nullopt, 1).planner_version, 6);
-  EXPECT_EQ(MemberSupport::of(std::nullopt, 2).planner_version, sql::kPlannerVersion);
+  EXPECT_EQ(MemberSupport::of(std::nullopt, 2).planner_version, 7);
+  EXPECT_EQ(MemberSupport::of(std::nullopt, 3).planner_version, sql::kPlannerVersion);
   EXPECT_EQ(MemberSupport::of(std::nullopt, 1).state_level, 1U);
 }
 

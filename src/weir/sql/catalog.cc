@@ -69,7 +69,8 @@ std::shared_ptr<Object> invalidated(const Object& object) {
 ObjectPtr Catalog::find(std::string_view name) const {
   const std::string_view relation = parse_leaf_name(name).relation;
   if (const ObjectPtr* const found = objects_.find(relation)) return *found;
-  if (name == "weir.views" && !rules().lists_view_watermarks) return views_without_watermarks();
+  if (name == "weir.views" && !rules().lists_view_watermarks) return first_version_of(name);
+  if (name == "weir.connectors" && !rules().lists_failing_since) return first_version_of(name);
   return relation.starts_with(kTopicsSchema) ? find_direct_topic(*this, relation) : system_table(name);
 }
 

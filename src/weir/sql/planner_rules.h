@@ -8,7 +8,7 @@
 namespace weir::sql {
 
 inline constexpr int kFirstPlannerVersion = 1;
-inline constexpr int kPlannerVersion = 7;
+inline constexpr int kPlannerVersion = 8;
 
 struct PlannerRules {
   int version = kPlannerVersion;
@@ -81,6 +81,8 @@ struct PlannerRules {
   bool backdates_table_loads = version >= 7;  // alert/table_loads.h
   bool has_reader_views = version >= 7;       // binder/statement/reader_view.cc
   bool narrows_copies = version >= 7;         // of the views of other jobs; streams/view/needed_rows.h
+
+  bool lists_failing_since = version >= 8;  // weir.connectors has that column
 
   // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
   // release cannot load. No stored object depends on that rejection.

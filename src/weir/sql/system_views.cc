@@ -22,7 +22,7 @@ disks=16306 node_id:int4 path:text is_online:bool size_bytes total_bytes usable_
 views=16307 name:text kind:text state:text lag_records rows unsent memory_bytes spilled_bytes skipped_records late_rows
   failed_rows watermark:timestamptz watermark_source:text watermark_partition:int4 is_stale:bool
 connectors=16308 name:text kind:text connector:text state:text lag_time:interval lag_bytes lag_records records dead_letters
-  errors last_error_at:timestamptz is_stale:bool
+  errors last_error_at:timestamptz failing_since:timestamptz is_stale:bool
 jobs=16309 job:text objects:text[] state:text owner:text standbys:text[] preferred_owner:text lag_records standby_lag_records
   state_bytes replicas in_sync_replicas reason:text is_stale:bool
 gaps=16310 name:text kind:text input_gaps output_gaps is_stale:bool
@@ -39,10 +39,21 @@ deliveries=16321 alert:text firing_id:text number:int4 message_id:text kind:text
   state:text key:jsonb data:jsonb due_at:timestamptz completed_at:timestamptz attempts:int4 error:text
 )";
 
-ObjectPtr views_without_watermarks() {
-  auto object = std::make_shared<Object>(*system_table("weir.views"));
+std::string_view system_view_of_leaf(std::string_view leaf) {
+  return leaf == kViewsWithWatermarks || leaf == kConnectorsWithFailingSince ? leaf.substr(0, leaf.find('#')) : leaf;
+}
+
+std::string_view latest_leaf_of(std::string_view name) {
+  if (name == "weir.views") return kViewsWithWatermarks;
+  return name == "weir.connectors" ? kConnectorsWithFailingSince : name;
+}
+
+ObjectPtr first_version_of(std::string_view name) {
+  if (latest_leaf_of(name) == name) return system_table(name);
+  const std::string_view added = name == "weir.views" ? "watermark" : "failing_since";
+  auto object = std::make_shared<Object>(*system_table(name));
   auto schema = std::make_shared<columnar::Schema>(*object->plan->schema);
-  std::erase_if(schema->fields, [](const columnar::Field& field) { return field.name.starts_with("watermark"); });
+  std::erase_if(schema->fields, [&](const columnar::Field& field) { return field.name.starts_with(added); });
   object->plan = leaf(PlanNode::Kind::kView, object->name, std::move(schema));
   return object;
 }
@@ -79,7 +90,7 @@ size_t system_view_key_size(std::string_view name) {
 
 streams::ViewDefinition system_view_definition(std::string_view name) {
   WEIR_ASSERT(is_system_view(name), name);
-  const ObjectPtr object = name == "weir.views" ? views_without_watermarks() : system_table(name);
+  const ObjectPtr object = first_version_of(name);
   return {object->plan->name, object->plan, object->key};
 }
 

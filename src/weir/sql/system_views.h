@@ -19,11 +19,15 @@ inline constexpr std::string_view kSystemViewSchema = "weir";
 // last. The state of jobs depends on these columns, so a released view must keep them.
 extern const std::string_view kSystemViewColumns;
 
-// The plan leaf of weir.views from planner version 6 on, which added columns. The leaf "weir.views" has the earlier columns, so
-// one job can read both.
+// The plan leaves of the views to which a planner version has added columns. The leaf with the view's own name has the earlier
+// columns, so one job can read both.
 inline constexpr std::string_view kViewsWithWatermarks = "weir.views#2";
-inline std::string_view system_view_of_leaf(std::string_view leaf) { return leaf == kViewsWithWatermarks ? "weir.views" : leaf; }
-ObjectPtr views_without_watermarks();
+inline constexpr std::string_view kConnectorsWithFailingSince = "weir.connectors#2";
+std::string_view system_view_of_leaf(std::string_view leaf);
+// The leaf with all columns of the relation `name`.
+std::string_view latest_leaf_of(std::string_view name);
+// The system view without the added columns.
+ObjectPtr first_version_of(std::string_view name);
 
 inline constexpr std::string_view kRetentionHoldsView = "weir.retention_holds";
 

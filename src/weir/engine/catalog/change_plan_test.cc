@@ -253,5 +253,14 @@ TEST_F(ChangePlanTest, stored_plans_keep_their_state_with_late_topics_and_waterm
   EXPECT_THAT(objects_.dataflow("sums")->late.routes, ElementsAre(streams::LateRoute{"s", "s", "l"}));
 }
 
+// Property: so does a stored reader of weir.connectors. Fails if an upgrade adds failing_since to its stored rows.
+TEST_F(ChangePlanTest, stored_readers_of_connectors_keep_their_columns) {
+  execute("CREATE MATERIALIZED VIEW before AS SELECT * FROM weir.connectors");
+  set_planner_version(7);
+  execute("CREATE MATERIALIZED VIEW after AS SELECT * FROM weir.connectors");
+  EXPECT_EQ(objects_.dataflow("before")->views.at(0).schema->fields.size(), 12U);
+  EXPECT_EQ(objects_.dataflow("after")->views.at(0).schema->fields.size(), 13U);
+}
+
 }  // namespace
 }  // namespace weir::engine

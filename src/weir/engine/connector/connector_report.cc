@@ -42,7 +42,8 @@ columnar::Schema connector_columns() {
            {"records", number},
            {"dead_letters", number},
            {"last_error", text},
-           {"last_error_at", {columnar::TypeKind::kTimestamptz}}}};
+           {"last_error_at", {columnar::TypeKind::kTimestamptz}},
+           {"failing_since", {columnar::TypeKind::kTimestamptz}}}};
 }
 
 SampledRow connector_row(const std::string& name, const std::string& kind, const connect::Status& status) {
@@ -50,6 +51,7 @@ SampledRow connector_row(const std::string& name, const std::string& kind, const
   row.text(name_of(status.state)).integer(status.lag_ms).integer(status.lag_bytes).integer(status.lag_records);
   row.integer(static_cast<int64_t>(status.records)).integer(static_cast<int64_t>(status.dead_letters));
   row.text(warning_line(status.last_error)).time(status.last_error_ms > 0 ? status.last_error_ms * 1000 : streams::kNoTime);
+  row.time(status.failing_since_ms > 0 ? status.failing_since_ms * 1000 : streams::kNoTime);
   return row;
 }
 

@@ -88,7 +88,7 @@ Sample sample_gaps(const std::vector<ObjectStatus>& objects, bool is_restarting)
   return sample;
 }
 
-Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting) {
+Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting, bool has_failing_since) {
   Sample sample{.problem = "a connector is starting"};
   for (const ObjectStatus& object : objects) {
     if (!object.connector) continue;
@@ -98,6 +98,7 @@ Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_resta
     row.interval_ms(status.lag_ms).integer(status.lag_bytes).integer(status.lag_records);
     for (const uint64_t count : {status.records, status.dead_letters, status.errors}) row.integer(static_cast<int64_t>(count));
     row.integer(status.last_error_ms > 0 ? status.last_error_ms * 1000 : -1);
+    if (has_failing_since) row.integer(status.failing_since_ms > 0 ? status.failing_since_ms * 1000 : -1);
     row.is_provisional = is_restarting && status.state == connect::State::kStarting;
   }
   return sample;

@@ -44,7 +44,7 @@ Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting
 SampledRow watermark_row(std::string_view object, const streams::SourceTime& time);
 Sample sample_watermarks(const std::vector<ObjectStatus>& objects, bool is_restarting);
 Sample sample_gaps(const std::vector<ObjectStatus>& objects, bool is_restarting);
-Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting);
+Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting, bool has_failing_since);
 
 Sample sample_jobs(const JobSummaries& summaries);
 

@@ -121,7 +121,8 @@ Task<void> SystemViews::run_sampler(SystemViews* self, Relation* relation) {
     } else if (relation->name == "weir.gaps") {
       sample = sample_gaps(self->engine_->objects(), is_restarting);
     } else if (relation->name == "weir.connectors") {
-      sample = sample_connectors(self->engine_->objects(), is_restarting);
+      sample = sample_connectors(self->engine_->objects(), is_restarting,
+                                 relation->rows.view().name() == sql::kConnectorsWithFailingSince);
     } else if (relation->name == "weir.jobs") {
       JobSummaries jobs = self->engine_->jobs();
       co_await add_replica_counts(&context, &jobs);

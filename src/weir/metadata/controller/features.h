@@ -23,7 +23,7 @@ inline constexpr std::string_view kQuickSessions = "weir.quick.sessions";
 inline constexpr std::string_view kSharedSqlFeature = "weir.sql.shared";
 // Its highest level is the latest SQL planner version that a broker supports. It is never finalized either.
 inline constexpr std::string_view kSqlPlannerFeature = "weir.sql.planner";
-inline constexpr int16_t kSqlPlannerLevel = 7;
+inline constexpr int16_t kSqlPlannerLevel = 8;
 // Announces that a broker or controller applies the ACLs of roles (auth/roles.h). It is never finalized.
 inline constexpr std::string_view kRolesFeature = "weir.roles";
 // Announces that a broker applies weir.retention.readers. It is never finalized.

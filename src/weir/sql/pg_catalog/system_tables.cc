@@ -18,8 +18,7 @@ ObjectPtr system_table(std::string_view name) {
       object->kind = ObjectKind::kSystemTable;
       object->name = relation.full_name;
       object->hidden = relation.is_view ? 0 : std::size(kHiddenSystemColumns);
-      object->plan = leaf(PlanNode::Kind::kView, object->name == "weir.views" ? std::string(kViewsWithWatermarks) : object->name,
-                          schema_of(relation));
+      object->plan = leaf(PlanNode::Kind::kView, std::string(latest_leaf_of(object->name)), schema_of(relation));
       object->has_key = relation.schema == kSystemViewSchema;
       for (size_t i = 0; object->has_key && i < system_view_key_size(object->name); ++i) object->key.push_back(i);
       result.emplace(&relation, std::move(object));
