@@ -124,12 +124,44 @@ groups:
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }} has skipped unreadable or late records in the last 10 minutes"
 
+      - alert: WeirDeadLettersWritten
+        expr: increase(weir_dead_letters_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }} has written dead letters in the last 10 minutes"
+
+      # The next five rules are the errors that weir doctor reports for SQL objects.
       - alert: WeirViewStopped
-        expr: weir_view_up == 0
+        expr: max without (error) (weir_sql_object_error{error="stopped",kind!="source"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }} has stopped processing records"
+
+      - alert: WeirSourceStopped
+        expr: max without (error) (weir_sql_object_error{error="stopped",kind="source"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Source {{ $labels.name }} on {{ $labels.instance }}, or one of its tables, has stopped"
+
+      - alert: WeirRetriesFailing
+        expr: time() - weir_sql_object_failing_since_seconds >= 300
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }} has been retrying for {{ $value | humanizeDuration }}"
+
+      - alert: WeirNotificationsFailed
+        expr: max without (error) (weir_sql_object_error{error="failed_notifications"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Alert {{ $labels.name }} on {{ $labels.instance }} has failed notifications that no user has acknowledged"
+
+      - alert: WeirRecordsLost
+        expr: max without (error) (weir_sql_object_error{error="lost_records"}) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} on {{ $labels.instance }} lacks records, and no user has acknowledged that"
 
       - alert: WeirSqlJobWithoutOwner
         expr: weir_sql_jobs_without_owner > 0

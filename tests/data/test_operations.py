@@ -3,6 +3,7 @@
 import base64
 import itertools
 import json
+import re
 import signal
 import time
 import urllib.error
@@ -11,7 +12,9 @@ import urllib.request
 from kafka_support import Consumer, Producer, TopicPartition, connection, produce
 from mqtt_support import MqttTest
 from support.cluster import ClusterTest
+from support.http_target import HttpTarget
 from support.node import NodeTest
+from support.ports import free_ports
 from support.secure_node import AuthenticatingNode
 from support.waiting import WAIT_SECONDS
 
@@ -48,8 +51,7 @@ def acknowledgement(node, user=None):
 
 
 def doctor(node, word):
-    findings = map(json.loads, node.command("doctor", "--json").splitlines())
-    return [one["what"] for one in findings if one["severity"] != "ok" and word in one["what"]]
+    return [one["what"] for one in node.doctor() if one["severity"] != "ok" and word in one["what"]]
 
 
 def read_one(node, topic, group):
@@ -113,6 +115,79 @@ class Findings(MqttTest, ClusterTest):
         self.eventually(lambda: sizes(second), [[3], []])
         self.assertEqual(call(second, acknowledgement(second), "PUT"), {})
         self.eventually(lambda: sizes(first), [[], [3]])
+
+
+def metrics(node):
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(node.url + "/metrics", timeout=WAIT_SECONDS) as page:
+        return page.read().decode()
+
+
+class Errors(ClusterTest):
+    def test_every_error_can_be_cleared(self):
+        """Property: on every node, the doctor fails for exactly the objects that have the error metric, until the user has acted.
+        Fails if a node does not learn an error from the owner, or if a chosen pause or an accepted loss is an error."""
+        nodes = self.start_cluster(2).members
+        first = nodes[0]
+        target = self.enterContext(HttpTarget())
+        target.respond = lambda _: (410, {})
+        first.create_topic("t")
+        produce(first, "t", ['{"n": 1}', BAD])
+        for action in ("skip", "stop"):
+            first.sql(
+                f"CREATE SOURCE {action}s (n int) WITH (topic = 't', on_error = '{action}');"
+                f"CREATE MATERIALIZED VIEW {action}ping AS SELECT sum(n) FROM {action}s"
+            )
+        first.sql("CREATE SOURCE s (n int) WITH (topic = 't'); CREATE MATERIALIZED VIEW lossy AS SELECT sum(n) FROM s")
+        for sink, url in (("gone", target.url), ("down", f"http://127.0.0.1:{free_ports(1)}")):
+            first.sql(f"CREATE SINK {sink} FROM skips WITH (connector = 'http', url = '{url}', commit_interval = '1 ms')")
+        first.sql(f"CREATE ALERT hook AS SELECT n FROM skips WHERE n > 1 NOTIFY webhook(url => '{target.url}')")
+        produce(first, "t", ['{"n": 2}'])
+
+        def expect(**errors):
+            pattern = r'weir_sql_object_error\{name="(\w+)".*error="(\w+)"'
+            self.expect(lambda: dict(re.findall(pattern, "".join(map(metrics, nodes)))), errors)
+            for node in nodes:
+                self.expect(
+                    lambda node=node: sorted(e.split('"')[1] for e in node.doctor_errors("--url", node.url)), sorted(errors)
+                )
+
+        expect(stopping="stopped", gone="stopped", lossy="lost_records", hook="failed_notifications")
+        self.assertEqual(first.doctor_errors("--no-sql"), [])
+        for node in nodes:
+            self.expect(lambda node=node: node.objects()["down"]["connector"]["failing_since_ms"])
+        self.assertRegex("".join(map(metrics, nodes)), r'weir_sql_object_failing_since_seconds\{name="down".*} 1\d{9}\n')
+
+        target.respond = lambda _: None
+        first.sql("ALTER SINK gone RESUME; ALTER MATERIALIZED VIEW stopping PAUSE")
+        advice = " ".join(one["advice"] for one in first.doctor() if one["severity"] == "error")
+        for statement in re.findall("ALTER WARNING .*? ACKNOWLEDGE", advice):
+            first.sql(statement)
+        expect()
+
+    def test_unchecked_objects(self):
+        """Property: the doctor fails if it cannot see the objects of a node. Fails if it then reports success."""
+        node = self.start_node(node_class=AuthenticatingNode)
+        self.assertRegex(" ".join(node.doctor_errors("--url", f"127.0.0.1:{free_ports(1)}")), "cannot check the node at --url")
+        self.assertEqual(node.doctor_errors(), [])
+        node.create_topic("t")
+        produce(node, "t", [BAD])
+        node.query(OBJECTS)
+        self.eventually(lambda: "cannot check its views" in " ".join(node.doctor_errors()))
+        self.assertEqual(node.doctor_errors("--no-sql"), [])
+
+        (node.work / "password").write_text(PASSWORD)
+        node.command("user", "add", "eve", "--password-file", node.work / "password")
+        node.command("acl", "allow", "eve", "describe", "cluster")
+        login = node.work / "eve.properties"
+        login.write_text(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\n"
+            f'sasl.jaas.config=ScramLoginModule required username="eve" password="{PASSWORD}";\n'
+        )
+        secure = re.search(r"SASL_PLAINTEXT://([^,]+)", " ".join(node.overrides))[1]
+        self.eventually(
+            lambda: node.doctor_errors("--url", node.url, "--command-config", login, bootstrap=secure),
+            [f'object "{name}" has an error: lost_records' for name in ("high", "low", "large")],
+        )
 
 
 class Lag(NodeTest):

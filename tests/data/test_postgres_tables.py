@@ -42,6 +42,7 @@ class Tables(TablesTest):
         self.assertIn("has stopped", self.status()["last_error"])
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         self.eventually(lambda: bool(re.search(rb"weir_connector_up\S+ 0\n", opener.open(self.node.url + "/metrics").read())))
+        self.assertIn('source "db" does not capture all of its tables', self.node.doctor_errors())
         self.node.query("ALTER SOURCE db REFRESH")
         self.assert_complete("renamed")
         self.apply_remedy("unkeyed")

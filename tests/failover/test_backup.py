@@ -93,6 +93,13 @@ class Backup(ClusterTest):
         produce(node, [firing])
         self.expect_exact(node, [-1, *OLD])
         self.assertEqual(node.mail.messages, [])
+
+        def severities():
+            return [one["severity"] for one in node.request("/api/findings")["findings"] if one.get("title") == "Paused"]
+
+        self.expect(severities, ["error"])
+        node.sql("ALTER ALERT negative PAUSE")
+        self.expect(severities, ["warning"])
         node.sql("ALTER ALERT negative RESUME")
         self.expect(lambda: mails(node), ([str(firing)], {"sent"}))
 

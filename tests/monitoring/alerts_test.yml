@@ -40,3 +40,28 @@ tests:
           - {labels: '{alertname="WeirViewSkipsRecords",name="late"}', value: 1}
           - {labels: '{alertname="WeirDeadLettersFailing",group="workers"}', value: 1}
           - {labels: '{alertname="WeirConsumerLag",group="slow",topic="t"}', value: 1}
+  - interval: 1m
+    input_series:
+      - {series: 'weir_sql_object_error{name="stopped",kind="sink",error="stopped"}', values: "1x20"}
+      - {series: 'weir_sql_object_error{name="moving",kind="sink",error="stopped"}', values: "_x20 1"}
+      - {series: 'weir_view_up{name="paused",kind="sink"}', values: "0x20"}
+      - {series: 'weir_sql_object_error{name="shop",kind="source",error="stopped"}', values: "1x20"}
+      - {series: 'weir_sql_object_error{name="paid",kind="alert",error="failed_notifications"}', values: "1x20"}
+      - {series: 'weir_sql_object_error{name="gap",kind="sink",error="lost_records"}', values: "1x20"}
+      - {series: 'weir_sql_object_error{name="acknowledged",kind="sink",error="lost_records"}', values: "1x18 stale"}
+      # The evaluation is at 1,200 seconds.
+      - {series: 'weir_sql_object_failing_since_seconds{name="five_minutes"}', values: "_x15 900x5"}
+      - {series: 'weir_sql_object_failing_since_seconds{name="a_second_less"}', values: "_x16 901x4"}
+      - {series: 'weir_sql_object_failing_since_seconds{name="recovered"}', values: "1x18 stale"}
+      - {series: 'weir_dead_letters_total{name="rejects"}', values: "0x15 1x5"}
+      - {series: 'weir_dead_letters_total{name="rejected_once"}', values: "1x20"}
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="WeirViewStopped",name="stopped"}', value: 1}
+          - {labels: '{alertname="WeirSourceStopped",name="shop"}', value: 1}
+          - {labels: '{alertname="WeirNotificationsFailed",name="paid"}', value: 1}
+          - {labels: '{alertname="WeirRecordsLost",name="gap"}', value: 1}
+          - {labels: '{alertname="WeirRetriesFailing",name="five_minutes"}', value: 1}
+          - {labels: '{alertname="WeirDeadLettersWritten",name="rejects"}', value: 1}

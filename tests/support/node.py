@@ -134,6 +134,18 @@ class Node(Server):
             raise Failure(f"weir {' '.join(map(str, words))}: {done.stderr.strip()}")
         return done
 
+    def doctor(self, *arguments, bootstrap=None):
+        """The findings of weir doctor. Its exit code must agree with them."""
+        line = [self.weir, "doctor", "--json", "--bootstrap-server", bootstrap or self.bootstrap, *arguments]
+        done = subprocess.run(line, capture_output=True, text=True, env=self.environment, timeout=WAIT_SECONDS, check=False)
+        findings = [json.loads(text) for text in done.stdout.splitlines()]
+        if done.returncode != int(any(one["severity"] == "error" for one in findings)):
+            raise Failure(f"weir doctor exited with {done.returncode}: {done.stdout}{done.stderr}")
+        return findings
+
+    def doctor_errors(self, *arguments, bootstrap=None):
+        return [one["what"] for one in self.doctor(*arguments, bootstrap=bootstrap) if one["severity"] == "error"]
+
     def sql(self, text):
         return self.request("/sql", text)["results"][-1]
 

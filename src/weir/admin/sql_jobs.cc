@@ -70,6 +70,9 @@ void check_sql_jobs(const SqlJobs& jobs, size_t nodes, Findings& findings) {
     if (job.state == "unassigned") {
       add(Severity::kError, fmt::format("{} is not running: {}", job_text(job), job.reason),
           "start the node that it needs; see \"A SQL job has no owner\" in docs/runbooks.md");
+    } else if (job.state == "unknown") {
+      add(Severity::kError, fmt::format("cannot check {}: {}", job_text(job), job.reason),
+          "start the nodes that are down, or ask another node with --url");
     } else if (needs_standby && job.standbys.empty()) {
       without_standby.push_back(job_text(job));
     } else if (needs_standby && job.standby_lag_records >= kStandbyLagMax) {

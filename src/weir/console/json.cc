@@ -96,7 +96,8 @@ std::string json_of_connector(const connect::Status& status) {
   json.field("lag_ms", known(status.lag_ms)).field("lag_bytes", known(status.lag_bytes));
   json.field("lag_records", known(status.lag_records)).field("records", status.records).field("errors", status.errors);
   json.field("last_error", null_if_empty(engine::warning_line(status.last_error)));
-  json.field("last_error_ms", known(status.last_error_ms > 0 ? status.last_error_ms : -1)).key("warnings").begin_array();
+  json.field("last_error_ms", known(status.last_error_ms > 0 ? status.last_error_ms : -1));
+  json.field("failing_since_ms", known(status.failing_since_ms > 0 ? status.failing_since_ms : -1)).key("warnings").begin_array();
   for (const std::string& warning : status.warnings) json.value(engine::warning_line(warning));
   return json.end_array().end_object().take();
 }

@@ -11,6 +11,7 @@
 #include "weir/console/sql_results.h"
 #include "weir/console/sql_text.h"
 #include "weir/engine/complete_results.h"
+#include "weir/engine/view_warnings.h"
 #include "weir/http/json_response.h"
 
 namespace weir::console {
@@ -141,6 +142,8 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
     line.field("reason", null_if_empty(reason_of(object)));
     if (!object.warnings.empty()) line.key("warning_objects").raw(json_of_warnings(object.warning_objects));
     if (object.connector) line.key("connector").raw(json_of_connector(*object.connector));
+    if (const int64_t since_ms = engine::retrying_since_ms(object.job, object.connector ? &*object.connector : nullptr))
+      line.field("failing_since_ms", since_ms);
     if (object.dead_letters) line.field("dead_letters", *object.dead_letters);
     if (has_flow) {
       add_flow_fields(line, object);

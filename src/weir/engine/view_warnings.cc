@@ -5,8 +5,9 @@
 #include <fmt/format.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/text.h"
 #include "weir/base/utf8.h"
-#include "weir/engine/catalog/file_edit.h"
+#include "weir/sql/parser/print.h"
 #include "weir/streams/job/unreadable_keys.h"
 #include "weir/streams/sink/delivery_rule.h"
 #include "weir/streams/source_traits.h"
@@ -172,7 +173,7 @@ Warning warning_of_issue(const RowIssue& issue, const WarningSubject& subject, b
 }
 
 std::string statement_about(const WarningSubject& subject, std::string_view action) {
-  return alter_statement(subject.kind, subject.name, action);
+  return fmt::format("ALTER {} {} {}", ascii_upper(name_of(subject.kind)), sql::print_name(subject.name), action);
 }
 
 Warning failed_notifications_warning(const WarningSubject& subject) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace weir::engine {
 
@@ -27,6 +28,24 @@ struct WarningAcknowledgement {
   friend bool operator==(const WarningAcknowledgement&, const WarningAcknowledgement&) = default;
 };
 
+// Why a warning is an error for `weir doctor` and the Prometheus rules.
+enum class ObjectError : uint8_t {
+  kNone,
+  kStopped,  // or paused, although no user has chosen that
+  kFailing,  // it has been retrying for streams::kDeliveryFailureTimeMax
+  kLostRecords,
+  kFailedNotifications,
+};
+inline constexpr std::string_view kObjectErrorNames[] = {"", "stopped", "failing", "lost_records", "failed_notifications"};
+inline std::string_view name_of(ObjectError error) { return kObjectErrorNames[static_cast<size_t>(error)]; }
+
+// The firings of an alert that have a message which was given up, and not sent again.
+struct FailedNotifications {
+  static constexpr int64_t kCountMax = 1000;  // only the newest are counted
+  int64_t count = 0;
+  int64_t last_failure_us = 0;
+};
+
 struct Warning {
   std::string id;  // equal for all objects that have it; derived only from what the reader may see
   std::string title;
@@ -35,7 +54,9 @@ struct Warning {
   std::string object = {};  // empty for a query
   WarningCause cause = {};
   std::optional<WarningAcknowledgement> acknowledgement = {};
+  ObjectError error = ObjectError::kNone;
 
+  bool is_error() const { return error != ObjectError::kNone && !acknowledgement; }
   // Other warnings describe a current condition, and end with it.
   bool is_acknowledgeable() const { return cause.count > 0 && !object.empty(); }
   friend bool operator==(const Warning&, const Warning&) = default;

@@ -23,13 +23,8 @@
   import Connectors from './overview/Connectors.svelte';
   import Consumers from './overview/Consumers.svelte';
 
-  const [kAbout, kTopics, kGroups, kAlerts] = [
-    '~about',
-    '~topics;order=-rate;order=name',
-    '~groups;order=-lag_ms;order=-lag',
-    '~alerts',
-  ];
-  $effect(() => live.subscribe([kAbout, kTopics, kGroups, kObjects, kAlerts]));
+  const [kAbout, kTopics, kGroups] = ['~about', '~topics;order=-rate;order=name', '~groups;order=-lag_ms;order=-lag'];
+  $effect(() => live.subscribe([kAbout, kTopics, kGroups, kObjects]));
 
   const node = $derived(live.rows(kAbout)?.[0]);
   const topics = $derived(live.rows(kTopics));
@@ -37,13 +32,13 @@
   const objects = $derived(live.rows(kObjects) ?? []);
   const health = poll<Health>(() => '/api/health');
   const is_empty = $derived(topics && !topics.length && !objects.length && !health.value?.mirrors);
-  const issues = $derived(issues_of({ health: health.value, objects, alerts: live.rows(kAlerts) ?? [] }));
+  const issues = $derived(issues_of({ health: health.value, objects }));
   const problems = $derived(issues.filter(({ is_unknown }) => !is_unknown));
   const kHealthAgeMax = 30_000; // ms
   const is_stale = $derived(
     live.lost != null || health.error != null || live.now - (health.received ?? live.now) > kHealthAgeMax,
   );
-  const is_loaded = $derived(health.value != null && live.rows(kObjects) != null && live.rows(kAlerts) != null);
+  const is_loaded = $derived(health.value != null && live.rows(kObjects) != null);
   const is_complete = $derived(is_loaded && !is_stale && problems.length === issues.length && !live.panel_errors.length);
   const is_cluster = $derived((health.value?.nodes.length ?? 0) > 1);
   const disk = $derived({ used: number_of(node?.disk_used), total: number_of(node?.disk_total) ?? 0 });

@@ -36,14 +36,18 @@ usage: weir doctor [options]
 
 Checks the controller quorum, advertised addresses, versions, clocks, offline and under-replicated partitions, disk
 space, lost records, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it
-also checks resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows,
-stalled groups, and the groups and views whose unread records retention is about to delete. It also checks that every
-SQL job has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated. If tiered
-storage fails or falls behind, it estimates how long the disks will last. It reports the errors and the lag of mirrors.
+also checks resource limits and memory. It lists stalled groups, and the groups and views whose unread records retention
+is about to delete. If tiered storage fails or falls behind, it estimates how long the disks will last. It reports the
+errors and the lag of mirrors.
+
+A view, sink, alert or connector is an error if it has stopped, has been retrying for five minutes, or has lost records
+or notifications that no user has acknowledged. It is also an error if they cannot be checked. Every SQL job must have
+an owner, and should have a standby and replicated state.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
   --url URL                   HTTP address for checking a node's views (default: from the broker's configuration)
+  --no-sql                    do not check SQL objects and jobs
   {connection options}
   --json                      print one JSON object per finding
 
@@ -57,6 +61,7 @@ examples
 struct DoctorArgs {
   ClusterArgs cluster;
   bool all = false;
+  bool no_sql = false;
   std::optional<int32_t> pid;
   std::string url;
 };
@@ -122,7 +127,9 @@ class Doctor {
     const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
     ViewReport views = co_await check_cluster_views(&context_, &options_, &topics_, node);
     findings_.insert(findings_.end(), views.findings.begin(), views.findings.end());
-    if (has_quorum) co_await check_sql_failover(std::move(views.jobs), reachable);
+    if (args_.no_sql) views.readers.clear();
+    else findings_.append_range(views.of_objects);
+    if (has_quorum && !args_.no_sql) co_await check_sql_failover(std::move(views.jobs), reachable);
     if (has_quorum) co_await check_readers(std::move(views.readers));
     progress_.finish();
     print();
@@ -334,6 +341,7 @@ Task<Result<void>> run_doctor(ClientContext& context, DoctorArgs args) {
 void declare_doctor(OptionList& options, DoctorArgs& args) {
   options.cluster(args.cluster);
   options.flag("--all,-a", args.all);
+  options.flag("--no-sql", args.no_sql);
   options.text("--url", args.url);
   options.number("--pid", args.pid, 1, INT32_MAX);
 }

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/metric_text.h"
 #include "weir/base/split.h"
 
 namespace weir::cli {
@@ -69,6 +70,21 @@ void check_dead_letters(const std::string& metrics, Findings& findings) {
                           "cannot write to its dead-letter topic: " + error, dead_letter_advice(error)};
     const auto is_same = [&](const Finding& other) { return other.about == finding.about && other.what == finding.what; };
     if (std::ranges::none_of(findings, is_same)) findings.push_back(finding);
+  }
+}
+
+void check_unlisted_objects(const std::string& metrics, const std::set<std::string>& listed, Findings& findings) {
+  constexpr std::string_view kKindLabel = "\",kind=\"";
+  constexpr std::string_view kErrorLabel = "\",error=\"";
+  for (const std::string& labels : labels_between(metrics, "weir_sql_object_error{name=\"", "\"} 1")) {
+    const size_t name_end = labels.rfind(kKindLabel);
+    const size_t kind_end = labels.rfind(kErrorLabel);
+    if (name_end == std::string::npos || kind_end == std::string::npos) continue;
+    const std::string name = labels.substr(0, name_end);
+    if (std::ranges::any_of(listed, [&](const std::string& one) { return escaped_label(one) == name; })) continue;
+    findings.push_back({Severity::kError, "SQL",
+                        fmt::format("object \"{}\" has an error: {}", name, labels.substr(kind_end + kErrorLabel.size())),
+                        "for the reason and the remedy, run weir doctor as a user who may describe the object"});
   }
 }
 

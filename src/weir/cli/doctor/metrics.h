@@ -1,7 +1,8 @@
-// The `weir doctor` checks of a broker's log directories and of the dead-letter topics of share groups. They read metrics,
-// because the Kafka protocol has no such fields.
+// The `weir doctor` checks of a broker's log directories, of the dead-letter topics of share groups, and of SQL objects that the
+// user may not describe. They read metrics, because the Kafka protocol has no such fields.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "weir/base/error.h"
@@ -14,5 +15,8 @@ void check_log_directories(const std::string& subject, const Result<std::string>
 
 // `metrics` is one broker's response to GET /metrics. Omits what another broker has already reported. Performs no I/O.
 void check_dead_letters(const std::string& metrics, Findings& findings);
+
+// Adds the errors that `metrics` has for other objects than those of `listed`. Performs no I/O.
+void check_unlisted_objects(const std::string& metrics, const std::set<std::string>& listed, Findings& findings);
 
 }  // namespace weir::cli

@@ -23,14 +23,13 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
 
 // `report` is the response of GET /api/findings. Performs no I/O.
 void check_object_findings(const std::string& subject, const codec::JsonValue& report, Findings& findings);
-// For a node without that route. `list` is the response of GET /views. Performs no I/O.
-void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings);
 
 // Returns the position of each object of `list` in each of `topics` that it reads. Performs no I/O.
 std::vector<TopicReader> view_readers(const codec::JsonValue& list, const std::vector<client::TopicPtr>& topics);
 
 struct ViewReport {
-  Findings findings;
+  Findings findings;    // about the nodes
+  Findings of_objects;  // with an error if they could not be checked
   std::vector<TopicReader> readers;
   std::optional<admin::SqlJobs> jobs;  // from the first node that shares its objects
 };

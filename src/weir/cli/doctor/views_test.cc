@@ -23,15 +23,20 @@ TEST(DoctorViews, finds_the_http_listener) {
   EXPECT_THAT(http_urls_of({"localhost", 9092}, {}), ElementsAre());
 }
 
-// Property: each warning of an object becomes a finding. Fails if a node with incomplete views is reported as OK.
-TEST(DoctorViews, repeats_warnings) {
+// Property: a finding keeps its severity and names the way on, and objects that could not be checked are an error. Fails if a
+// node with a stopped view, or without a responding SQL process, passes.
+TEST(DoctorViews, repeats_findings) {
   Findings findings;
-  check_views("broker 1", *codec::parse_json(R"({"objects":[{"warnings":[]},{"warnings":["one","two"]}]})"), findings);
-  ASSERT_EQ(findings.size(), 2U);
-  EXPECT_EQ(findings[1].severity, Severity::kWarning);
-  EXPECT_EQ(findings[1].what, "two");
+  check_object_findings("SQL", *codec::parse_json(R"({"findings":[{"severity":"warning"},{"severity":"unknown"},
+      {"severity":"unknown","check":"acknowledgements"},
+      {"severity":"error","remedy":"Fix it.","acknowledgeable":true,"warning_ids":["a","b"]}]})"),
+                        findings);
+  ASSERT_EQ(findings.size(), 4U);
+  for (size_t i = 0; i < findings.size(); ++i)
+    EXPECT_EQ(findings[i].severity, i % 2 == 0 ? Severity::kWarning : Severity::kError);
+  EXPECT_THAT(findings[3].advice, testing::HasSubstr("ALTER WARNING 'a', 'b' ACKNOWLEDGE"));
   findings.clear();
-  check_views("broker 1", *codec::parse_json(R"({"objects":[{"warnings":[]}]})"), findings);
+  check_object_findings("SQL", *codec::parse_json(R"({"findings":[]})"), findings);
   ASSERT_EQ(findings.size(), 1U);
   EXPECT_EQ(findings[0].severity, Severity::kOk);
 }

@@ -148,6 +148,7 @@ Task<void> ClusterRoutes::check_objects(const std::vector<client::TopicPtr>* top
   Result<StoredState::Entries> acknowledged = co_await state_.read(kAcknowledgedSection);
   if (!acknowledged) {
     add_failure("cannot read the acknowledgements: ", acknowledged.error());
+    report->findings.back().check = "acknowledgements";
     acknowledged = StoredState::Entries();
   }
   report->of_objects = object_findings(*objects, *topics, *acknowledged);

@@ -26,12 +26,19 @@ void set_finding_cause(ObjectFinding& finding, const engine::WarningCause& cause
   if (const client::Topic* const topic = admin::find_topic(topics, cause.topic)) finding.topic_id = topic->id;
 }
 
+// A finding is worded after its first warning.
+int rank_in_finding(const engine::Warning& warning) {
+  if (warning.error != engine::ObjectError::kNone) return 0;
+  return warning.cause.is_inherited ? 2 : 1;
+}
+
 // A finding is acknowledged if all of its warnings are.
 void add_finding_warning(ObjectFinding& finding, const engine::Warning& warning) {
   if (finding.warnings.empty()) {
     finding.title = warning.title;
     finding.remedy = warning.remedy;
   }
+  finding.is_error = finding.is_error || warning.is_error();
   if (!warning.acknowledgement) {
     finding.acknowledged_at.reset();
     finding.acknowledged_by.clear();
@@ -73,10 +80,10 @@ std::vector<ObjectFinding> object_findings(const std::vector<engine::ObjectStatu
                                            const StoredState::Entries& acknowledged) {
   std::vector<ObjectFinding> findings;
   std::map<std::string_view, size_t> by_cause;
-  for (const bool is_inherited : {false, true}) {
+  for (const int rank : {0, 1, 2}) {
     for (const engine::ObjectStatus& object : objects) {
       for (const engine::Warning& warning : object.warning_objects) {
-        if (is_inherited != warning.cause.is_inherited) continue;
+        if (rank != rank_in_finding(warning)) continue;
         const std::string& key = warning.cause.key;
         const size_t index = key.empty() ? findings.size() : by_cause.try_emplace(key, findings.size()).first->second;
         ObjectFinding& finding = index == findings.size() ? findings.emplace_back() : findings[index];
@@ -96,7 +103,8 @@ void add_object_finding(codec::JsonWriter& json, const ObjectFinding& finding, b
   std::string what = finding.warnings.front();
   if (finding.objects.size() > 1)
     what += "; this also affects " + admin::some_names({finding.objects.begin() + 1, finding.objects.end()});
-  json.begin_object().field("severity", "warning").field("about", http::sanitize_utf8(finding.objects.front()));
+  const std::string_view severity = finding.is_error && !finding.acknowledged_at ? "error" : "warning";
+  json.begin_object().field("severity", severity).field("about", http::sanitize_utf8(finding.objects.front()));
   json.field("what", http::sanitize_utf8(what)).field("advice", "see \"Incomplete results\" in docs/sql.md");
   json.field("check", "sql_object").key("objects").array(finding.objects).key("warnings").array(finding.warnings);
   json.field("acknowledgeable", !finding.key.empty()).field("id", null_if_empty(may_acknowledge ? finding.id() : ""));

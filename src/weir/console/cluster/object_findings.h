@@ -24,6 +24,7 @@ struct ObjectFinding {
   std::vector<std::string> warning_ids = {};
   std::string title = {};
   std::string remedy = {};
+  bool is_error = false;  // unless it is acknowledged
 
   // Changes with every further row, so that a user acknowledges only what the page has shown.
   std::string id() const;

@@ -243,7 +243,7 @@ void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file)
     if (entry == file.objects.end()) continue;
     if (!change->is_paused) {
       entry->pause.reset();
-    } else if (!entry->pause || entry->pause->cause == Pause::Cause::kMemory) {
+    } else if (!entry->pause || entry->pause->cause == Pause::Cause::kMemory || entry->pause->awaits_choice) {
       entry->pause = Pause{Pause::Cause::kUser, fmt::format("paused by a user; {} resumes it", resume_statement(*entry))};
     }
     for (ObjectEntry& saved : file.saved) {

@@ -80,6 +80,7 @@ Result<Pause> parse_pause(const codec::JsonValue& object) {
   WEIR_TRY(pause.reason, text_field(object, "reason"));
   WEIR_TRY(pause.bytes, number_field(object, "bytes"));
   pause.needs_rebuild = object.field("needs_rebuild") != nullptr;
+  pause.awaits_choice = object.field("awaits_choice") != nullptr;
   return pause;
 }
 
@@ -225,6 +226,7 @@ std::string entry_text(const ObjectEntry& entry) {
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
     if (entry.pause->needs_rebuild) json.field("needs_rebuild", true);
+    if (entry.pause->awaits_choice) json.field("awaits_choice", true);
     json.field("reason", entry.pause->reason).field("bytes", entry.pause->bytes).end_object();
   }
   return json.end_object().take();

@@ -65,6 +65,9 @@ struct Pause {
   std::string reason;
   uint64_t bytes = 0;
   bool needs_rebuild = false;  // with kDroppedInput: it relies on the history of a view that no longer exists
+  bool awaits_choice = false;  // with kUser: a restore or an import has paused it, and no user has confirmed that
+
+  bool is_chosen() const { return cause == Cause::kUser && !awaits_choice; }
   friend bool operator==(const Pause&, const Pause&) = default;
 };
 

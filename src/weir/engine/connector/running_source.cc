@@ -39,6 +39,7 @@ connect::Status with_pause(connect::Status status, const std::string& reason) {
   if (reason.empty()) return status;
   status.state = connect::State::kPaused;
   status.lag_ms = status.lag_bytes = -1;
+  status.failing_since_ms = 0;
   status.warnings = {reason};
   return status;
 }

@@ -190,6 +190,7 @@ Task<Result<void>> DirectoryImport::resume() {
     next.entry(name)->pause = Pause{Pause::Cause::kUser,
                                     "paused: an object of the shared catalog has the same name and output; drop this one, or "
                                     "rename and resume it"};
+    next.entry(name)->pause->awaits_choice = true;
   }
   if (has_marker_ || !duplicates.empty()) WEIR_CO_CHECK(co_await store_.commit(std::move(next)));
   has_marker_ = false;

@@ -11,6 +11,10 @@ JobReport sample_job_report() {
   object.status.failure = Error(ErrorCode::kNoSpace, "full");
   object.status.issues.push_back({streams::RowIssue::Kind::kLate, 5, "why", "", "upstream"});
   object.connector->warnings = {"", "second"};
+  object.connector->has_stopped_tables = true;
+  object.connector->failing_since_ms = 9;
+  object.status.failing_since_ms = 10;
+  object.failed_notifications = {11, 12};
   object.statistics = {{.input_rows = 6}, {.spilled_bytes = 7}};
   return {.is_running = true, .applied_revision = 8, .objects = {object, {.name = "other"}}};
 }
@@ -34,6 +38,10 @@ TEST(JobReport, survives_encoding) {
   EXPECT_EQ(object.status.failure->code(), ErrorCode::kNoSpace);
   EXPECT_EQ(object.status.issues.at(0).view, "upstream");
   EXPECT_EQ(object.connector->warnings.at(1), "second");
+  EXPECT_TRUE(object.connector->has_stopped_tables);
+  EXPECT_EQ(object.connector->failing_since_ms, 9);
+  EXPECT_EQ(object.status.failing_since_ms, 10);
+  EXPECT_EQ(object.failed_notifications.last_failure_us, 12);
   EXPECT_EQ(object.statistics.at(1).spilled_bytes, 7U);
   EXPECT_FALSE(report->object("other")->connector);
   EXPECT_EQ(fingerprint_of(*report), fingerprint_of(sample_job_report()));

@@ -1,8 +1,11 @@
 #include "weir/node/sql/view_metrics.h"
 
+#include <set>
+
 #include <fmt/format.h>
 
 #include "weir/base/metric_text.h"
+#include "weir/engine/view_warnings.h"
 #include "weir/node/sql/engine_host.h"
 
 namespace weir::node {
@@ -75,6 +78,26 @@ void add_connector_metrics(std::string& text, const Objects& objects) {
   }
   add_family(text, objects, "weir_dead_letters_total", "counter", "Records that a source or a sink has rejected.",
              [](Status object) { return object.dead_letters; });
+}
+
+// The errors are those that `weir doctor` reports.
+void add_object_error_metrics(std::string& text, const Objects& objects) {
+  MetricRows errors(text, "weir_sql_object_error", "gauge", "1 while the object has this error; otherwise absent.");
+  for (const engine::ObjectStatus& object : objects) {
+    std::set<std::string_view> names;
+    for (const engine::Warning& warning : object.warning_objects) {
+      if (warning.is_error()) names.insert(name_of(warning.error));
+    }
+    for (const std::string_view error : names)
+      errors.add(fmt::format(R"(name="{}",kind="{}",error="{}")", escaped_label(object.name), name_of(object.kind), error), 1);
+  }
+  add_family(text, objects, "weir_sql_object_failing_since_seconds", "gauge",
+             "Unix time since which the source, sink or alert has been retrying; otherwise absent.",
+             [](const engine::ObjectStatus& object) -> std::optional<uint64_t> {
+               const int64_t since_ms = engine::retrying_since_ms(object.job, object.connector ? &*object.connector : nullptr);
+               if (since_ms <= 0) return std::nullopt;
+               return static_cast<uint64_t>(since_ms / 1000);
+             });
 }
 
 void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objects) {
@@ -159,6 +182,7 @@ void add_engine_metrics(std::string& text, EngineMetrics metrics) {
   add_sql_memory_metrics(text, metrics.memory);
   add_job_metrics(text, metrics.jobs);
   std::erase_if(metrics.objects, [](const engine::ObjectStatus& object) { return object.is_remote; });
+  add_object_error_metrics(text, metrics.objects);
   add_connector_metrics(text, metrics.objects);
   add_view_metrics(text, std::move(metrics.objects));
 }

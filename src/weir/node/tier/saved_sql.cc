@@ -72,6 +72,7 @@ Result<RestoredSql> sql_to_restore(std::string_view saved) {
     if (entry.pause && entry.pause->cause != engine::Pause::Cause::kMemory) continue;
     entry.pause = {engine::Pause::Cause::kUser, fmt::format("paused by weir tier restore; {} starts it without its former state",
                                                             restored.resume_statements.back())};
+    entry.pause->awaits_choice = true;
   }
   engine::normalize_jobs(objects);
   restored.objects = objects.file.objects.size();

@@ -47,6 +47,7 @@ IdempotentSinkWriter::IdempotentSinkWriter(runtime::Environment& env, client::Cl
 
 void IdempotentSinkWriter::report_error(const Error& error) {
   const bool is_known = transient_error_ && transient_error_->message() == error.message();
+  if (!transient_error_) failing_since_ms_ = env_.clock.wall_ms();
   transient_error_ = error;
   if (!is_known) env_.log.warning("sink {} cannot write; retrying: {}", sink_.name(), error.describe());
 }

@@ -38,6 +38,7 @@ class IdempotentSinkWriter final : public SinkWriter {
 
   runtime::Task<void> run(runtime::StopToken stop) override;
   std::optional<Error> transient_error() const override { return transient_error_; }
+  int64_t failing_since_ms() const override { return transient_error_ ? failing_since_ms_ : 0; }
 
  private:
   using PendingBatches = std::vector<BatchOutbox::PendingBatch>;
@@ -63,6 +64,7 @@ class IdempotentSinkWriter final : public SinkWriter {
   uint64_t last_uncertain_batch_ = 0;
   int failures_ = 0;
   std::optional<Error> transient_error_;
+  int64_t failing_since_ms_ = 0;
 };
 
 }  // namespace weir::streams

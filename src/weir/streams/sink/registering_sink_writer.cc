@@ -28,7 +28,10 @@ runtime::Task<void> RegisteringSinkWriter::run(runtime::StopToken stop) {
       sink_.set_schema_ids(*ids);
       break;
     }
-    if (!error_) env_.log.warning("sink {} is waiting for the schema registry: {}", sink_.name(), ids.error().describe());
+    if (!error_) {
+      env_.log.warning("sink {} is waiting for the schema registry: {}", sink_.name(), ids.error().describe());
+      failing_since_ms_ = env_.clock.wall_ms();
+    }
     error_ = ids.error().within("waiting for the schema registry");
     (void)co_await sleep_until(env_.executor, env_.executor.now() + delay, stop);
     if (stop.stop_requested()) co_return;

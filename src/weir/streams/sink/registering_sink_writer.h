@@ -24,6 +24,7 @@ class RegisteringSinkWriter final : public SinkWriter {
 
   runtime::Task<void> run(runtime::StopToken stop) override;
   std::optional<Error> transient_error() const override { return error_ ? error_ : sender_->transient_error(); }
+  int64_t failing_since_ms() const override { return error_ ? failing_since_ms_ : sender_->failing_since_ms(); }
 
  private:
   runtime::Environment& env_;
@@ -31,6 +32,7 @@ class RegisteringSinkWriter final : public SinkWriter {
   TopicSink& sink_;
   std::unique_ptr<SinkWriter> sender_;
   std::optional<Error> error_;
+  int64_t failing_since_ms_ = 0;
 };
 
 }  // namespace weir::streams

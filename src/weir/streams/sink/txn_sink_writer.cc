@@ -53,6 +53,7 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
     const bool is_retriable = is_fenced || client::reaction_to(ended.error().code()) != client::Reaction::kFail;
     if (is_loss || !is_retriable || ++failures_ >= kTxnFailuresBeforeReport) {
       const bool is_known = transient_error_ && transient_error_->message() == ended.error().message();
+      if (!transient_error_) failing_since_ms_ = env_.clock.wall_ms();
       transient_error_ = ended.error();
       if (!is_known) env_.log.warning("sink {} cannot write; retrying: {}", sink_.name(), ended.error().describe());
     }

@@ -38,6 +38,7 @@ class TxnSinkWriter final : public SinkWriter {
 
   runtime::Task<void> run(runtime::StopToken stop) override;
   std::optional<Error> transient_error() const override { return transient_error_; }
+  int64_t failing_since_ms() const override { return transient_error_ ? failing_since_ms_ : 0; }
 
  private:
   runtime::Task<Result<void>> open(runtime::StopToken stop);
@@ -56,6 +57,7 @@ class TxnSinkWriter final : public SinkWriter {
   OutputMonitor monitor_;
   int failures_ = 0;
   std::optional<Error> transient_error_;
+  int64_t failing_since_ms_ = 0;
 };
 
 }  // namespace weir::streams

@@ -1,6 +1,5 @@
 // The issues that need attention, most severe first. Each states the problem, its effect and the remedy.
 import type { Finding, Health } from '../../lib/cluster.js';
-import { count, number_of } from '../../lib/format.js';
 import { path_of } from '../../lib/route.svelte.js';
 import type { Row } from '../../live/panels.js';
 import { connector_of } from './connectors.js';
@@ -38,18 +37,6 @@ const of_connector = (object: Row, omissions: Set<string>): Issue[] | null => {
   return [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: warnings.join(' ') }];
 };
 
-const of_alert = (alert: Row): Issue[] =>
-  number_of(alert.failed)
-    ? [
-        {
-          tone: 'bad',
-          problem: `${count(alert.failed)} notifications of ${String(alert.name)} could not be sent.`,
-          remedy: 'The destination rejected them permanently. See the firings for the reason.',
-          link: { to: '/alerts', text: 'Open alerts' },
-        },
-      ]
-    : [];
-
 const sentence = (text: string): string => (text ? text[0]!.toUpperCase() + text.slice(1) : '');
 
 const link_of = ({ about, check }: Finding): Issue['link'] => {
@@ -74,7 +61,7 @@ export const of_finding = (finding: Finding): Issue => ({
 
 const rank = (issue: Issue): number => (issue.is_unknown ? 2 : issue.tone === 'bad' ? 0 : 1);
 
-export const issues_of = (seen: { health: Health | null; objects: Row[]; alerts: Row[] }): Issue[] => {
+export const issues_of = (seen: { health: Health | null; objects: Row[] }): Issue[] => {
   const { findings: open = [], acknowledged = [] } = seen.health ?? {};
   const omissions = new Set([...open, ...acknowledged].flatMap((one) => (one.acknowledgeable ? (one.warnings ?? []) : [])));
   // The objects that have stopped for the same reason are reported with the first of them.
@@ -84,11 +71,13 @@ export const issues_of = (seen: { health: Health | null; objects: Row[]; alerts:
     const others = failures.find(({ about }) => about === name)?.objects?.slice(1);
     return others ? ` This also affects ${others.join(', ')}.` : '';
   };
+  const errors = new Set(open.filter((one) => one.severity === 'error' && !one.acknowledgeable).map(({ about }) => about));
   const of_objects = seen.objects
     .filter(({ name }) => !merged.has(String(name)))
     .flatMap((object) =>
       (of_connector(object, omissions) ?? of_object(object)).map((issue) => ({
         ...issue,
+        tone: errors.has(String(object.name)) ? ('bad' as const) : issue.tone,
         problem: issue.problem + also_stopped(object.name),
         name: object.name,
         link: { to: path_of('pipelines', String(object.name)), text: 'Open pipeline' },
@@ -98,5 +87,5 @@ export const issues_of = (seen: { health: Health | null; objects: Row[]; alerts:
   const findings = open.filter(
     ({ about, check, acknowledgeable = false }) => check !== 'sql_object' || acknowledgeable || !reported.has(about),
   );
-  return [...findings.map(of_finding), ...of_objects, ...seen.alerts.flatMap(of_alert)].sort((a, b) => rank(a) - rank(b));
+  return [...findings.map(of_finding), ...of_objects].sort((a, b) => rank(a) - rank(b));
 };

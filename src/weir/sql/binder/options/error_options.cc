@@ -66,6 +66,7 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
     return invalid_option_value(text, *on_error, "expected skip, dead_letter or stop");
   if (topic != nullptr && action != "dead_letter") return inapplicable(*topic, "dead_letter");
   if (skipped != nullptr && action != "stop") return inapplicable(*skipped, "stop");
+  object.skips_by_default = on_error == nullptr && action == "skip";
   if (action == "skip") return {};
   auto policy = std::make_shared<streams::ErrorPolicy>();
   for (std::string_view rest = skipped == nullptr ? std::string_view() : skipped->value.text; !rest.empty();) {
