@@ -64,7 +64,7 @@ template <typename T, typename Visit>
 void visit_fields(T& value, const Visit& visit) {
   static_assert(std::is_aggregate_v<T>, "this type cannot be sent between the processes");
   constexpr size_t kCount = field_count<std::remove_const_t<T>>();
-  static_assert(kCount <= 21 && (kCount > 0 || std::is_empty_v<T>), "unsupported number of fields");
+  static_assert(kCount <= 23 && (kCount > 0 || std::is_empty_v<T>), "unsupported number of fields");
 #define WEIR_VISIT_FIELDS(count, ...) \
   if constexpr (kCount == (count)) {  \
     auto& [__VA_ARGS__] = value;      \
@@ -91,6 +91,8 @@ void visit_fields(T& value, const Visit& visit) {
   WEIR_VISIT_FIELDS(19, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s)
   WEIR_VISIT_FIELDS(20, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t)
   WEIR_VISIT_FIELDS(21, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u)
+  WEIR_VISIT_FIELDS(22, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v)
+  WEIR_VISIT_FIELDS(23, a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v, w)
 #undef WEIR_VISIT_FIELDS
 }
 
