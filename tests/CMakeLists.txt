@@ -90,7 +90,7 @@ weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WE
 set_tests_properties(long_failover_large_transactions PROPERTIES PROCESSORS 3)
 weir_add_python_tests(long_data full data FOLDER data LIMIT 5400 ENVIRONMENT WEIR_LONG=1 ONLY
   file_source lake lake_catalog lake_credentials lake_types lake_upsert mysql_migrations mysql_source postgres_migrations
-  postgres_pipeline postgres_source_faults)
+  postgres_pipeline postgres_source_faults sink_delivery)
 weir_add_python_tests(data full data FOLDER data STARTING long)
 weir_add_python_tests(long_edits full streaming FOLDER edits SLOTS 2 LIMIT 10800 ENVIRONMENT WEIR_LONG=1)
 weir_add_test(long_node full unit LIMIT 5400 ENVIRONMENT WEIR_LONG=1 COMMAND weir_node_test)

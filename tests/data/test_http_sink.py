@@ -171,7 +171,9 @@ class HttpSink(NodeTest):
         self.node.restart()
         self.node.query("INSERT INTO stock VALUES (2, 5)")
         self.eventually(lambda: [item["id"] for item in self.target.items()[1:]], [2])
-        self.eventually(lambda: [self.node.objects()["out"]["connector"][name] for name in ("state", "lag_records")], ["retrying", 1])
+        self.eventually(
+            lambda: [self.node.objects()["out"]["connector"][name] for name in ("state", "lag_records")], ["retrying", 1]
+        )
         self.node.query("UPDATE stock SET n = 3 WHERE id = 1")
         self.wait_for_status("running")
         self.eventually(lambda: [(item["id"], item["n"]) for item in self.target.items()[1:]], [(2, 5), (1, 3)])

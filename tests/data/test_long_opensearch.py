@@ -59,7 +59,9 @@ class OpenSearch(NodeTest):
         )
         expected = {"1": "hat", "2": "cap", "5001": "good"}
         self.eventually(lambda: {key: one["name"] for key, one in self.documents("products").items()}, expected)
-        self.eventually(lambda: [node.objects()["search"]["connector"][name] for name in ("state", "lag_records")], ["retrying", 1])
+        self.eventually(
+            lambda: [node.objects()["search"]["connector"][name] for name in ("state", "lag_records")], ["retrying", 1]
+        )
         self.call("POST", "products/_close")
         node.query("""UPDATE products SET details = '{"size": 4.9}' WHERE id = 5000""", "DELETE FROM products WHERE id = 1")
         self.eventually(lambda: "index_closed_exception" in node.objects()["search"]["connector"]["last_error"])
@@ -74,7 +76,9 @@ class OpenSearch(NodeTest):
         self.call("PUT", "narrow", {"mappings": {"properties": {"rating": {"type": "long"}}}})
         node.query('CREATE TABLE ratings ("@timestamp" timestamptz, rating float8)')
         for name in ("logs", "narrow"):
-            node.query(f"CREATE SINK {name} FROM ratings WITH (connector = 'http', url = '{self.url}/{name}/_bulk', format = 'bulk')")
+            node.query(
+                f"CREATE SINK {name} FROM ratings WITH (connector = 'http', url = '{self.url}/{name}/_bulk', format = 'bulk')"
+            )
         for count, rating in enumerate((5, 4.9, 5, 4.9), 1):
             node.query(f"INSERT INTO ratings VALUES (now(), {rating})")
             self.eventually(lambda: len(self.documents("logs", "rating:>4.5")), count, ignoring=OSError)

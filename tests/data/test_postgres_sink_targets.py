@@ -40,7 +40,9 @@ class TargetTest(PostgresSinkTest):
     def rejected(self, count):
         """The keys of the rows that are pending, which become dead letters on request."""
         self.eventually(lambda: [self.status(self.node, "s")[name] for name in ("state", "lag_records")], ["retrying", count])
-        self.node.query(self.node.objects()["s"]["sql"].replace("CREATE", "CREATE OR REPLACE", 1)[:-1] + ", on_error = 'dead_letter')")
+        self.node.query(
+            self.node.objects()["s"]["sql"].replace("CREATE", "CREATE OR REPLACE", 1)[:-1] + ", on_error = 'dead_letter')"
+        )
         self.node.query("ALTER SINK s RESEND")
         self.eventually(lambda: self.node.objects()["s"].get("dead_letters"), count)
         return [int(key) for key, _ in self.node.sink_records("s.dead")]

@@ -106,7 +106,10 @@ class BulkSession(http.server.BaseHTTPRequestHandler):
 class Database:
     statements = {  # noqa: RUF012
         "all rows": ("ALTER TABLE {} ADD CONSTRAINT fault CHECK (false) NOT VALID", "ALTER TABLE {} DROP CONSTRAINT fault"),
-        "some rows": (f"ALTER TABLE {{}} ADD CONSTRAINT fault CHECK (n <> {POISON}) NOT VALID", "ALTER TABLE {} DROP CONSTRAINT fault"),
+        "some rows": (
+            f"ALTER TABLE {{}} ADD CONSTRAINT fault CHECK (n <> {POISON}) NOT VALID",
+            "ALTER TABLE {} DROP CONSTRAINT fault",
+        ),
         "privilege": ("REVOKE INSERT ON {} FROM reader", "GRANT INSERT ON {} TO reader"),
         "trigger": ("CREATE TRIGGER fault BEFORE INSERT ON {} EXECUTE FUNCTION fault()", "DROP TRIGGER fault ON {}"),
         "column": ("ALTER TABLE {} RENAME n TO m", "ALTER TABLE {} RENAME m TO n"),
@@ -165,7 +168,9 @@ class SinkDelivery(PostgresSinkTest):
         self.random.shuffle(rows)
         values = ", ".join(map(str, rows))
         self.node.query(
-            f"INSERT INTO stock VALUES {values}", f"INSERT INTO moves VALUES {values}", f"DELETE FROM stock WHERE id IN {tuple(ids[9:])}"
+            f"INSERT INTO stock VALUES {values}",
+            f"INSERT INTO moves VALUES {values}",
+            f"DELETE FROM stock WHERE id IN {tuple(ids[9:])}",
         )
 
     def statuses(self, field):
@@ -210,7 +215,9 @@ class SinkDelivery(PostgresSinkTest):
             for name, fault in faults.items():
                 self.sinks[name][0].begin(fault)
             self.change_rows()
-            self.eventually(lambda errors=errors: [name for name, count in self.statuses("errors").items() if count == errors[name]], [])
+            self.eventually(
+                lambda errors=errors: [name for name, count in self.statuses("errors").items() if count == errors[name]], []
+            )
             self.change_rows()
             if self.random.random() < 0.4:
                 self.node.restart()
@@ -220,8 +227,8 @@ class SinkDelivery(PostgresSinkTest):
         self.node.stop()
 
     def test_targets_converge(self):
-        """Property: when a receiver works again, its sink makes it equal to the query, also after kill -9, and without a statement
-        unless it has chosen dead letters. Fails if a sink stops, or loses, repeats or revives a row."""
+        """Property: when a receiver works again, its sink makes it equal to the query, also after kill -9, and without a
+        statement unless it has chosen dead letters. Fails if a sink stops, or loses, repeats or revives a row."""
         self.target(
             "GRANT ALL ON SCHEMA public TO reader",
             "CREATE FUNCTION fault() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE 'closed'; END$$",

@@ -20,7 +20,10 @@ SMALL = (
 )
 # The partition directories that can be behind the others on a standby.
 LAGGING = {"records": ["orders-*"], "outputs": ["invoices-*", "receipts-*"], "state": ["__weir_sql_job*"]}
-RESUMES = [*(f"ALTER SINK {name} RESUME KEEP ROWS" for name in CONNECTOR_SINKS), *(f"ALTER SOURCE {name} RESUME" for name in SOURCES)]
+RESUMES = [
+    *(f"ALTER SINK {name} RESUME KEEP ROWS" for name in CONNECTOR_SINKS),
+    *(f"ALTER SOURCE {name} RESUME" for name in SOURCES),
+]
 
 
 def stop_all(weir, how):
