@@ -218,6 +218,20 @@ class TargetTest(PostgresSinkTest):
         self.node.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
         self.wait_for_rows("s", ["2|2|2", "3|1|"])
 
+    def test_rebuild_keeps_rejected_rows(self):
+        """Property: a sink that replaces its rows keeps the old version of a rejected one, also if it stages its changes. Fails if it
+        deletes that row, because a cascade then takes its children for good."""
+        self.node.query("CREATE TABLE t (id int PRIMARY KEY, a int)", "INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)")
+        for name, unique in ("plain", ""), ("staged", "UNIQUE"):
+            self.target(f"CREATE TABLE {name} (id int PRIMARY KEY, a int {unique} CHECK (a > 0))")
+            self.node.query(f"CREATE SINK {name} FROM t {self.options()}")
+            self.wait_for_rows(name, ["1|1", "2|2", "3|3"])
+        self.node.query("UPDATE t SET a = -1 WHERE id = 1")
+        for name in ("plain", "staged"):
+            self.wait_for_state(self.node, name, "retrying")
+            self.node.query(f"CREATE OR REPLACE SINK {name} AS SELECT * FROM t WHERE id < 3 {self.options()}")
+            self.wait_for_rows(name, ["1|1", "2|2"])
+
     def test_identity_columns(self):
         """Property: an identity column gets the sink's value, or the row is rejected with a remedy. Fails if it keeps another."""
         identity = "int GENERATED ALWAYS AS IDENTITY"

@@ -128,6 +128,12 @@ Task<Result<std::vector<RejectedRow>>> ChangeWriter::send(const columnar::Batch*
     const uint32_t middle = range.begin + (range.end - range.begin) / 2;
     if (middle == range.begin) {
       rejected.push_back({range.begin, *rejection});
+      // If that is rejected too, the table cannot have the key.
+      if (mode.records_keys && batch->weight(range.begin) > 0) {
+        std::vector<postgres::Statement> record;
+        record.push_back(record_key_statement(table_, rows_, *batch, range.begin));
+        WEIR_CO_CHECK(co_await attempt(std::move(record), WriteMode()));
+      }
       continue;
     }
     ranges.push_back({middle, range.end});

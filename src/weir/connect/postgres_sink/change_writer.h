@@ -26,6 +26,8 @@ class ChangeWriter {
   runtime::Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* batch);
   runtime::Task<Result<bool>> finish_writes();
   runtime::Task<Result<std::vector<RejectedRow>>> skipped_rows(uint64_t first, uint32_t count);
+  // Whether the staging table has rejected rows.
+  bool has_staged_rejections() const { return has_rejected_rows_; }
   // Deleted because the commit replaces the table's rows and lacks them.
   uint64_t deleted_rows() const { return deleted_rows_; }
   // Changes that a trigger or a rule kept out of the table without an error.

@@ -362,7 +362,8 @@ Task<Result<std::vector<RejectedRow>>> PostgresSink::write(const columnar::Batch
 
 Task<Result<void>> PostgresSink::commit(runtime::StopToken stop) {
   if (records_keys_) {
-    WEIR_CO_TRY(const QueryResult deleted, co_await run(delete_unwritten_keys_sql(table_, rows_)));
+    std::string sql = delete_unwritten_keys_sql(table_, rows_, changes_->has_staged_rejections());
+    WEIR_CO_TRY(const QueryResult deleted, co_await run(std::move(sql)));
     deleted_rows_ = changes_->deleted_rows() + deleted.affected_rows();
   }
   WEIR_CO_CHECK(co_await run("COMMIT"));

@@ -55,6 +55,14 @@ std::string is_unwritten_sql(const SinkRows& rows) {
   return fmt::format("NOT EXISTS (SELECT FROM {} k WHERE {})", kWrittenKeysTable, column_list(*rows.key, equals, " AND "));
 }
 
+std::string is_unstaged_sql(const TargetTable& table, const SinkRows& rows) {
+  const auto equals = [&](size_t column) {
+    const std::string& name = rows.schema->fields[column].name;
+    return fmt::format("ARRAY[s.k{}] = ARRAY[t.{}::{}]", column, quote_identifier(name), table.find(name)->type);
+  };
+  return fmt::format("NOT EXISTS (SELECT FROM {} s WHERE {})", kStagingTable, column_list(*rows.key, equals, " AND "));
+}
+
 // Changes of one kind. Their NULLs are in the same key columns, so that conditions can use an index.
 struct ChangeGroup {
   std::string kind;
@@ -91,8 +99,7 @@ class SinkStatementBuilder {
     for (const ChangeGroup& group : groups) {
       if (group.kind.front() == kDeletionKind) continue;
       sink_.key ? upsert(group) : insert(group);
-      if (mode_.records_keys)
-        add(fmt::format("INSERT INTO {} SELECT {} FROM {}", kWrittenKeysTable, values(key_), changes(group, key_)));
+      if (mode_.records_keys) add(record_keys_sql(group));
     }
     if (mode_.is_combined) combine();
     if (mode_.counts_changes) count_changes(groups);
@@ -120,7 +127,16 @@ class SinkStatementBuilder {
     return {std::move(sql), std::move(parameters_)};
   }
 
+  postgres::Statement record_keys(const ChangeGroup& group) {
+    std::string sql = record_keys_sql(group);
+    return {std::move(sql), std::move(parameters_)};
+  }
+
  private:
+  std::string record_keys_sql(const ChangeGroup& group) {
+    return fmt::format("INSERT INTO {} SELECT {} FROM {}", kWrittenKeysTable, values(key_), changes(group, key_));
+  }
+
   void add(std::string sql, std::string_view returned = "1") {
     if (mode_.is_combined)
       steps_.push_back(fmt::format("{} RETURNING {}", sql, returned));
@@ -202,13 +218,7 @@ class SinkStatementBuilder {
     delete_rows(changes(group, key_), condition);
   }
 
-  void delete_unwritten() {
-    const auto equals = [&](size_t column) {
-      return fmt::format("ARRAY[s.k{}] = ARRAY[t.{}::{}]", column, name(column), target(column).type);
-    };
-    delete_rows("(SELECT) r", fmt::format("{} AND NOT EXISTS (SELECT FROM {} s WHERE {})", is_unwritten_sql(sink_), kStagingTable,
-                                          column_list(key_, equals, " AND ")));
-  }
+  void delete_unwritten() { delete_rows("(SELECT) r", is_unwritten_sql(sink_) + " AND " + is_unstaged_sql(table_, sink_)); }
 
   // Returns the step that inserts the rows again.
   std::string delete_for_reinsertion(const ChangeGroup& group) {
@@ -427,8 +437,14 @@ std::string create_written_keys_sql(const TargetTable& table, const SinkRows& ro
                      quoted_key_columns(rows), table.name.quoted());
 }
 
-std::string delete_unwritten_keys_sql(const TargetTable& table, const SinkRows& rows) {
-  return fmt::format("DELETE FROM {} t WHERE {}", table.scanned_name(), is_unwritten_sql(rows));
+postgres::Statement record_key_statement(const TargetTable& table, const SinkRows& rows, const columnar::Batch& batch,
+                                         uint32_t row) {
+  return SinkStatementBuilder(table, rows, {}).record_keys({"", &batch, {row}});
+}
+
+std::string delete_unwritten_keys_sql(const TargetTable& table, const SinkRows& rows, bool spares_staged) {
+  return fmt::format("DELETE FROM {} t WHERE {}{}", table.scanned_name(), is_unwritten_sql(rows),
+                     spares_staged ? " AND " + is_unstaged_sql(table, rows) : "");
 }
 
 }  // namespace weir::connect

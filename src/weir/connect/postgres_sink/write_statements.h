@@ -70,6 +70,10 @@ bool inserts_null_key(const SinkRows& rows, const columnar::Batch& batch);
 // These precede and follow the rows of a commit that replaces the content of a table with a key. A row whose key remains is
 // updated, so that it keeps its other columns and the foreign keys that refer to it.
 std::string create_written_keys_sql(const TargetTable& table, const SinkRows& rows);
-std::string delete_unwritten_keys_sql(const TargetTable& table, const SinkRows& rows);
+// Records the key of a rejected upsert, whose earlier version must stay.
+postgres::Statement record_key_statement(const TargetTable& table, const SinkRows& rows, const columnar::Batch& batch,
+                                         uint32_t row);
+// With `spares_staged`, it also keeps the keys that are left in the staging table.
+std::string delete_unwritten_keys_sql(const TargetTable& table, const SinkRows& rows, bool spares_staged);
 
 }  // namespace weir::connect
