@@ -19,7 +19,6 @@
 #include "weir/http/client.h"
 #include "weir/http/request_retry.h"
 #include "weir/runtime/wait_queue.h"
-#include "weir/streams/sink/delivery_rule.h"
 
 namespace weir::connect {
 namespace {
@@ -256,15 +255,18 @@ class HttpSink final : public SinkConnector {
     if (!commit_.series.empty()) key += fmt::format("-{:08x}", crc32c(as_bytes(request.body)));
     request.fields.push_back({"idempotency-key", std::move(key)});
     const Result<http::Response> received = co_await send(std::move(request), std::move(stop));
-    if (!rows_.key && leaves_request_in_doubt(received))
-      partial_->in_doubt_until = env.executor.now() + streams::kDeliveryFailureTimeMax;
+    if (leaves_request_in_doubt(received)) commits_->doubt();
     if (!received) co_return fail(received.error());
     const http::Response& response = *received;
     Result<void> accepted = check_response_status(response);
     // If a key has expired since, the halves would repeat the rows under other keys. A request's size does not expire.
     if (accepted || response.status == 413) partial_->in_doubt_until = {};
     if (!accepted && accepted.error().code() == ErrorCode::kInvalidRecord && env.executor.now() < partial_->in_doubt_until)
-      accepted = fail(ErrorCode::kUnavailable, accepted.error().message());
+      accepted =
+          fail(ErrorCode::kUnavailable,
+               accepted.error().message() +
+                   ". The service may have stored this request earlier, so it is repeated unchanged. If it has an invalid row, "
+                   "replace the sink with on_error = 'dead_letter'; if it is too large, with a smaller batch_rows");
     if (!accepted) partial_->retry_at = env.executor.now() + http::requested_delay(response, env.clock.wall_ms());
     WEIR_CO_CHECK(accepted);
     if (options_.format != RequestFormat::kBulk) co_return RejectedItems();

@@ -446,6 +446,10 @@ void CommitOutbox::set_partial(const PartialCommit& partial, bool has_dead_lette
   is_rebased_ = has_new_metadata_ = true;
 }
 
+void CommitOutbox::set_blocked(bool is_blocked) {
+  if (std::exchange(state_.is_blocked, is_blocked ? 1 : 0) != (is_blocked ? 1 : 0)) has_new_metadata_ = true;
+}
+
 void CommitOutbox::on_refused() {
   state_.refusal_mark = state_.acceptances.mark();
   has_new_metadata_ = true;

@@ -148,6 +148,11 @@ class CommitOutbox {
   PositionRange split() const { return state_.split; }
   const std::vector<PositionRange>& rejected() const { return rejected_.ranges(); }
   void set_partial(const PartialCommit& partial, bool has_dead_letters);
+  // Empty if no commit is sealed.
+  const std::string& sealed_id() const { return sealed_id_; }
+  // Whether the last attempt at the sealed commit ended with the rejection of a row, so that no request is in doubt.
+  bool is_blocked() const { return state_.is_blocked != 0; }
+  void set_blocked(bool is_blocked);
   // The evidence of the sealed commit. Call on_refused() first if both apply.
   void on_refused();
   void on_accepted();
@@ -207,6 +212,7 @@ class CommitOutbox {
     int64_t resent_us = 0;
     streams::Acceptances acceptances;
     streams::Acceptances::Mark refusal_mark = 0;  // of the newest pending rows
+    uint64_t is_blocked = 0;
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }

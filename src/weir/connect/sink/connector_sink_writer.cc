@@ -104,6 +104,7 @@ ConnectorSinkWriter::ConnectorSinkWriter(Context& context, client::Cluster& clus
       sink_(sink),
       job_(job),
       earlier_dead_letters_(sink.outbox().dead_letters()),
+      inherited_id_(sink.outbox().sealed_id()),
       status_{.connector = sink.definition().connector->options.connector.value},
       retry_(context.env(), status_, fmt::format("sink \"{}\"", sink.name())) {}
 
@@ -329,14 +330,23 @@ Task<Result<void>> ConnectorSinkWriter::run_pass(SinkConnector* connector, Pass 
 
 void ConnectorSinkWriter::begin_attempt(const SinkCommit& commit) {
   const streams::ConnectorSinkDefinition& definition = *sink_.definition().connector;
-  const CommitOutbox& outbox = sink_.outbox();
+  CommitOutbox& outbox = sink_.outbox();
   writes_dead_letters_ = commit.blames_rows && definition.on_rejection == streams::OnRejection::kDeadLetter;
   if (definition.stores_progress()) {
     partial_ = {.id = commit.progress.id};
   } else if (partial_.id != commit.progress.id) {
     // The requests from the last split on are repeated.
     partial_ = {.id = commit.progress.id, .rows = outbox.split().first, .split = outbox.split(), .rejected = outbox.rejected()};
+    if (partial_.id == inherited_id_ && !outbox.is_blocked()) doubt();
   }
+  outbox.set_blocked(false);
+}
+
+// A sink that waits behind a rejected row gains nothing from finding it. The others must get past it at some time.
+void ConnectorSinkWriter::doubt() {
+  if (sink_.outbox().rows().key) return;  // its rows can be repeated
+  const bool waits = sink_.definition().connector->on_rejection == streams::OnRejection::kRetry;
+  partial_.in_doubt_until = waits ? kFarFuture : context_.env().executor.now() + streams::kDeliveryFailureTimeMax;
 }
 
 Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop) {
@@ -403,6 +413,11 @@ Task<Result<void>> ConnectorSinkWriter::reject(const columnar::Batch* rows, std:
                                                runtime::StopToken stop) {
   const streams::ConnectorSinkDefinition& definition = *sink_.definition().connector;
   last_rejection_ = rejected.front().error.message();
+  if (last_rejection_.ends_with('.')) last_rejection_.pop_back();
+  if (definition.on_rejection == streams::OnRejection::kStop || !keeps_rejected_rows()) {
+    sink_.outbox().set_blocked(true);
+    job_.wake();
+  }
   if (definition.on_rejection == streams::OnRejection::kStop) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("the target rejected a row: {}. Change the target and run ALTER SINK ... RESUME, or replace the "

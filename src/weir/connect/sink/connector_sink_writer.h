@@ -54,6 +54,7 @@ class ConnectorSinkWriter final : public streams::SinkWriter, private PartialCom
   PartialCommit& partial() override { return partial_; }
   runtime::Task<Result<void>> reject(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
                                      runtime::StopToken stop) override;
+  void doubt() override;
   runtime::Task<Result<void>> store_partial(runtime::StopToken stop) override;
   // Returns only with an error.
   runtime::Task<Result<void>> write_all(runtime::StopToken stop);
@@ -77,6 +78,7 @@ class ConnectorSinkWriter final : public streams::SinkWriter, private PartialCom
   ConnectorSink& sink_;
   streams::Job& job_;
   const uint64_t earlier_dead_letters_;  // before this writer started
+  const std::string inherited_id_;       // of the commit that an earlier writer may have begun to send
   Status status_;
   std::string connector_warning_;
   TextMap unstored_effects_;

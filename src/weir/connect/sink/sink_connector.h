@@ -97,6 +97,8 @@ class PartialCommits {
   // Applies on_error to some of `rows`. If it succeeds, the connector adds their positions to partial(), and continues.
   virtual runtime::Task<Result<void>> reject(const columnar::Batch* rows, std::vector<RejectedRow> rejected,
                                              runtime::StopToken stop) = 0;
+  // The target may have stored a request without saying so. Sets PartialCommit::in_doubt_until.
+  virtual void doubt() = 0;
   // Makes its `split` and `rejected` durable.
   virtual runtime::Task<Result<void>> store_partial(runtime::StopToken stop) = 0;
 
