@@ -2,6 +2,7 @@
 
 import base64
 import re
+import signal
 import threading
 
 from support.certificates import make_certificate
@@ -159,8 +160,37 @@ class HttpSink(NodeTest):
         self.insert(1, 4)
         self.create()
         self.eventually(lambda: len(self.target.requests) >= 3)
-        self.insert(5, 5)
-        self.expect(range(1, 6))
+        self.target.respond = lambda _: (0, {})
+        self.insert(5, 8)
+        self.expect(range(1, 9))
+        self.node.stop(signal.SIGKILL)
+        self.target.respond = lambda _: (400, {})
+        self.node.start()
+        self.wait_for_status("retrying.*400")
+        self.target.respond = lambda _: None
+        self.insert(9, 9)
+        self.expect(range(1, 10))
+
+    def test_edit_keeps_undelivered_rows(self):
+        """Fails if an edit discards the rows that wait for the service, although their records are gone."""
+        self.target.respond = lambda _: (503, {})
+        self.insert(1, 3)
+        self.create()
+        self.wait_for_status("retrying.*503")
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.assertIn("ACCEPT", self.create(body="AS SELECT * FROM events WHERE n > 0").stderr)
+        self.target.respond = lambda _: None
+        self.insert(4, 4)
+        self.expect([1, 2, 3, 4])
+
+    def test_paused_input_is_no_error(self):
+        """Fails if weir doctor blames a sink for a view that a user has paused."""
+        self.node.query("CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM events")
+        self.create(body="FROM total")
+        self.wait_for_status("running")
+        self.node.query("ALTER MATERIALIZED VIEW total PAUSE")
+        self.wait_for_status("retrying")
+        self.assertIn('"total"', self.node.command("doctor", "--url", self.node.url))
 
     def test_pending_row_is_corrected(self):
         """Fails if a rejected row holds up other keys, passes for delivered, or is sent after its correction."""

@@ -42,13 +42,16 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
           fmt::format("{} now uses the files of node {}, because there is no node {}", about, member, saved_member));
     if (dataflow != nullptr && dataflow->connector() != nullptr && !dataflow->connector()->stores_progress()) {
       restored.has_connectors = true;
-      warnings.push_back(about + " sends nothing until the recovery is finished, and then repeats the rows since the backup");
+      warnings.push_back(about + " sends nothing until the recovery is finished, and then " +
+                         (dataflow->connector()->is_append_only
+                              ? "repeats the rows since the backup"
+                              : "needs REBUILD to send all rows again, or RESUME KEEP ROWS to leave those of the original"));
     } else if (dataflow != nullptr && dataflow->connector() != nullptr) {
       restored.has_connectors = true;
       warnings.push_back(
           about +
           " stops if the original has written to its target since the backup. Once the recovery is finished, a sink "
-          "that appends continues exactly, and RESUME lets any other continue and keep the rows of its target");
+          "that appends continues exactly, and any other needs REBUILD to replace the rows of its target, or RESUME KEEP ROWS");
     } else if (engine::has_source_connector(&entry)) {
       restored.has_connectors = restored.has_connectors || saved_member.empty();
       warnings.push_back(about + (saved_member.empty()

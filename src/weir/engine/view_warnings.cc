@@ -213,7 +213,8 @@ Warning retry_warning(const WarningSubject& subject, int64_t since_ms, std::stri
 std::optional<Warning> job_warning(const WarningSubject& subject, bool shows_details) {
   const std::optional<Error>& failure = subject.status.failure;
   const int64_t since_ms = retrying_since_ms(subject.status, nullptr);
-  if (!failure && since_ms != 0) return retry_warning(subject, since_ms, "is retrying notifications that could not be sent");
+  if (!failure && since_ms != 0)
+    return retry_warning(subject, since_ms, "is retrying notifications that could not be sent; weir.deliveries has the errors");
   if (!failure) return std::nullopt;
   if (since_ms != 0 && subject.kind == sql::ObjectKind::kSink)
     return retry_warning(subject, since_ms, "is retrying after an error" + (shows_details ? ": " + reason_text(*failure) : ""));
@@ -225,7 +226,14 @@ std::optional<Warning> job_warning(const WarningSubject& subject, bool shows_det
 // `text` describes the state of the subject's own connector.
 Warning connector_state_warning(const WarningSubject& subject, const connect::Status& connector, std::string_view text) {
   using enum connect::State;
-  if (connector.state == kPaused || connector.state == kFailed) return stop_warning(subject, connector.state == kPaused, text);
+  if (connector.state == kPaused || connector.state == kFailed) {
+    Warning warning = stop_warning(subject, connector.state == kPaused, text);
+    // A sink stops only for a decision, which RESUME alone does not make.
+    if (connector.state == kFailed && subject.kind == sql::ObjectKind::kSink)
+      warning.remedy =
+          fmt::format("Follow its error, which SHOW CONNECTORS has. {} tries again.", statement_about(subject, "RESUME"));
+    return warning;
+  }
   if (connector.state != kRetrying) return warning_about(subject, kConnectorWarning, text);
   // A sink whose input fails has stopped as a view does.
   if (connector.failing_since_ms == 0 && subject.status.failure) return stop_warning(subject, false, text);

@@ -261,10 +261,12 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
                         : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
   if (needs_history && wanted.connector() != nullptr && request_.facts->dataflow(old.name).may_keep_recovered_rows)
     return "its target may have rows from before a recovery, whose records are lost";
-  return needs_history ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_, request_.copied_table,
-                                    request_.truncated_table},
-                                   old, wanted)
-                       : "";
+  // A rebuilt sink must compute those rows again.
+  const bool has_undelivered_rows = request_.facts->dataflow(old.name).has_undelivered_rows;
+  return needs_history || has_undelivered_rows ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_,
+                                                            request_.copied_table, request_.truncated_table},
+                                                           old, wanted)
+                                               : "";
 }
 
 bool EditPlanner::is_renamed(const std::string& view) const {

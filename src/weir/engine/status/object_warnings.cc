@@ -174,6 +174,15 @@ bool is_pause_chosen(const ObjectEntry& entry, SqlHold hold, const WarningSubjec
   return hold == SqlHold::kNone && subject.is_paused && reason && reason->code() == ErrorCode::kUnavailable;
 }
 
+// That view has its own warning, and is the error if there is one.
+bool waits_for_stopped_input(const DeploymentStatus& deployment, const WarningSubject& subject) {
+  if (!subject.status.failure || subject.is_paused || subject.status.failing_since_ms != 0) return false;
+  const bool has_own_error = std::ranges::any_of(subject.connectors, [&](const auto& one) {
+    return one.first == subject.name && (one.second.state == connect::State::kFailed || one.second.failing_since_ms != 0);
+  });
+  return !has_own_error && !stopped_inputs_of(deployment, subject.name).empty();
+}
+
 }  // namespace
 
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
@@ -206,7 +215,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;
   subject.now_ms = context_.env.clock.wall_ms();
-  subject.is_pause_chosen = is_pause_chosen(*entry, context_.hold(), subject);
+  subject.is_pause_chosen = is_pause_chosen(*entry, context_.hold(), subject) || waits_for_stopped_input(*deployment_, subject);
   if (remote != nullptr || job != nullptr)
     subject.failed_notifications = remote != nullptr ? remote->failed_notifications : job->failed_notifications(name);
   add_accepted_losses(store_.objects().catalog, subject);
