@@ -136,7 +136,7 @@ class LocalFiles(NodeTest):
         self.assertEqual(status(self.node, f"/topics/{position}", "-d", "{}", user=NOBODY), 403)
         self.node.create_topic("open")
         self.assertEqual(self.weir_as_nobody("produce", "open", input="one\n")[0], 0)
-        self.assertIn("permission", self.weir_as_nobody("produce", position, input="{}\n")[1])
+        self.assertIn("as the node's owner", self.weir_as_nobody("produce", position, input="{}\n")[1])
         backup = Path(self.enterContext(temporary_directory()))
         backup.chmod(0o777)
         self.assertEqual(self.weir_as_nobody("backup", "--to", str(backup / "b"))[0], 0)
@@ -144,6 +144,61 @@ class LocalFiles(NodeTest):
         with self.file.open("a") as file:
             file.write("later\n")
         self.eventually(lambda: self.node.query("SELECT count(*) FROM notes"), ["2"])
+
+    def test_state_topics_of_the_owner(self):
+        """Property: another account cannot create, delete or reconfigure the topics of the node's state, on any listener."""
+        self.start("auto.create.topics.enable=true")
+        self.node.query(self.source)
+        self.eventually(lambda: self.node.query("SELECT count(*) FROM notes"), ["1"])
+        position, new = "__weir_source.notes", "__weir_source.new"
+        before = self.node.command("config", "get", "topic", position)
+        for words in (
+            ("topic", "delete", position),
+            ("topic", "delete-records", position, "--before", "end"),
+            ("topic", "alter", position, "--partitions", "2"),
+            ("config", "set", "topic", position, "retention.ms=1"),
+            ("topic", "create", "__weir_sql_catalog"),
+            ("topic", "create", new),
+        ):
+            with self.subTest(words):
+                self.assertIn("run the command as the node's owner", self.weir_as_nobody(*words)[1])
+        self.assertNotEqual(self.weir_as_nobody("produce", new, input="{}\n")[0], 0)
+        for method, path, body in (
+            ("DELETE", f"/{position}", None),
+            ("DELETE", f"/{position}/records?all=true", None),
+            ("PATCH", f"/{position}/config", {"config": {"retention.ms": 1}}),
+            ("POST", f"/{position}/partitions", {"count": 2}),
+            ("POST", "", {"name": new}),
+        ):
+            words = ("-H", "Content-Type: application/json", "-d", json.dumps(body)) if body else ()
+            self.assertEqual(status(self.node, f"/api/topics{path}", "-X", method, *words, user=NOBODY), 403, path)
+        self.assertEqual(self.node.command("config", "get", "topic", position), before)
+        self.assertEqual(status(self.node, "/api/topics", "--json", json.dumps({"name": new})), 200)  # it did not exist
+        self.node.restart()
+        with self.file.open("a") as file:
+            file.write("later\n")
+        self.eventually(lambda: self.node.query("SELECT count(*) FROM notes"), ["2"])
+
+    def test_restore_of_another_account(self):
+        """Property: another account's restore of SQL objects creates nothing, and the option that it advises works."""
+        self.start()
+        self.node.query(self.source)
+        self.node.query("CREATE MATERIALIZED VIEW lines AS SELECT count(*) FROM notes")
+        self.eventually(lambda: self.node.query("SELECT * FROM lines"), ["1"])
+        backup = Path(self.enterContext(temporary_directory()))
+        backup.chmod(0o777)
+        self.assertEqual(self.weir_as_nobody("backup", "--to", str(backup / "b"))[0], 0)
+        self.node = self.start_node()
+        topics = self.node.command("topic", "list", "--all")
+        code, errors = self.weir_as_nobody("restore", str(backup / "b"))
+        self.assertNotEqual(code, 0)
+        self.assertRegex(errors, "(?s)only the node's owner may restore SQL objects.*--no-sql")
+        self.assertNotIn("weir acl", errors)
+        self.assertEqual(self.node.command("topic", "list", "--all"), topics)
+        code, errors = self.weir_as_nobody("restore", str(backup / "b"), "--no-sql")
+        self.assertEqual(code, 0, errors)
+        self.assertIn('topic "__weir_source.notes" is not restored', errors)
+        self.assertIn("notes", self.node.command("topic", "list"))
 
     def test_listed_paths(self):
         """Property: a list applies to every account, and leaves the other lists to the owner."""

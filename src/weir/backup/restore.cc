@@ -68,6 +68,7 @@ class Restore {
     WEIR_CO_CHECK(choose_topics());
     if (const Result<void> read = co_await access_.prepare(); !read) co_return fail(with_nothing_changed(read.error()));
     WEIR_CO_CHECK(co_await sql_.prepare(access_.plan().owners));
+    WEIR_CO_CHECK(co_await check_node_state(&context_, &manifest_, sql_.has_cluster_state(), args_.no_sql));
     WEIR_CO_CHECK(co_await check_target());
     if (const Result<void> checked = co_await check_everything(); !checked) co_return fail(with_nothing_changed(checked.error()));
     for (const std::string& warning : plan_.warnings) command::report_warning(warning);

@@ -8,6 +8,7 @@
 
 #include "weir/admin/group_requests.h"
 #include "weir/base/amounts.h"
+#include "weir/base/node_state_topics.h"
 #include "weir/base/parse_prefix.h"
 #include "weir/base/retention_readers.h"
 #include "weir/client/admin_cluster.h"
@@ -41,8 +42,12 @@ constexpr AclOperation kDeleteOperation{6, "delete"};
 constexpr AclOperation kDescribeOperation{8, "describe"};
 constexpr AclOperation kAlterConfigsOperation{11, "alter-configs"};
 
+bool has_operation(int32_t allowed, AclOperation operation) {
+  return (static_cast<uint32_t>(allowed) >> operation.bit & 1U) != 0;
+}
+
 Result<void> require_operation(int32_t allowed, AclOperation operation, std::string_view type, std::string_view name) {
-  if (allowed == kUnknownOperations || (static_cast<uint32_t>(allowed) >> operation.bit & 1U) != 0) return {};
+  if (allowed == kUnknownOperations || has_operation(allowed, operation)) return {};
   return fail(ErrorCode::kPermissionDenied, fmt::format("the restore needs the \"{0}\" permission on {1} \"{2}\"\n"
                                                         "an administrator can grant it with: weir acl allow USER {0} {1} NAME",
                                                         operation.name, type, name));
@@ -415,6 +420,36 @@ class TargetCheck {
 Task<Result<RestorePlan>> plan_restore(ClientContext* context, RestoreInput input) {
   TargetCheck check(*context, input);
   co_return co_await check.run();
+}
+
+Task<Result<void>> check_node_state(ClientContext* context, Manifest* manifest, bool writes_catalog, bool no_sql) {
+  const auto is_state = [](const BackupTopic& topic) { return is_node_state_topic(topic.name); };
+  if (!writes_catalog && std::ranges::none_of(manifest->topics, is_state)) co_return Result<void>();
+  WEIR_CO_TRY(const client::ConnectionPtr broker, co_await context->cluster.any_broker(context->patience()));
+  if (broker->version_of(protocol::ApiKey::kMetadata).value_or(0) < kMetadataOperationsVersion) co_return Result<void>();
+  protocol::MetadataRequest request;
+  request.allow_auto_topic_creation = false;
+  request.include_topic_authorized_operations = true;
+  request.topics.emplace().emplace_back().name = std::string(kSqlCatalogTopic);
+  WEIR_CO_TRY(const auto response, co_await context->cluster.call_any(std::move(request), context->patience()));
+  // ACLs grant both operations on the catalog or neither. Only the owner's guard denies the second alone.
+  const auto is_guarded = [](const auto& topic) {
+    return has_operation(topic.topic_authorized_operations, kReadOperation) &&
+           !has_operation(topic.topic_authorized_operations, kWriteOperation);
+  };
+  if (std::ranges::none_of(response.topics, is_guarded)) co_return Result<void>();
+  if (!no_sql) {
+    co_return fail(ErrorCode::kPermissionDenied,
+                   "only the node's owner may restore SQL objects and their state; nothing was changed\n"
+                   "run the restore as the operating system user of the node, or use --no-sql to restore only the topics");
+  }
+  for (const BackupTopic& topic : manifest->topics) {
+    if (!is_state(topic)) continue;
+    command::report_warning(fmt::format(
+        "topic \"{}\" is not restored, because only the node's owner may restore the position of a source", topic.name));
+  }
+  std::erase_if(manifest->topics, is_state);
+  co_return Result<void>();
 }
 
 Task<Result<void>> replace_overrides(ClientContext* context, std::string topic, TopicConfigs previous, TopicConfigs overrides,

@@ -37,4 +37,7 @@ Task<Result<RestorePlan>> plan_restore(ClientContext* context, RestoreInput inpu
 Task<Result<void>> replace_overrides(ClientContext* context, std::string topic, TopicConfigs previous, TopicConfigs overrides,
                                      bool validate_only);
 
+// Rejects the restore of SQL state that the node reserves for its owner. With `no_sql`, removes those topics from the manifest.
+Task<Result<void>> check_node_state(ClientContext* context, Manifest* manifest, bool writes_catalog, bool no_sql);
+
 }  // namespace weir::backup

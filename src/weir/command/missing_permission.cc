@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/node_state_topics.h"
+
 namespace weir::command {
 namespace {
 
@@ -94,6 +96,13 @@ std::optional<std::string> explain_missing_permission(std::string_view command, 
   const size_t line = std::min(message.find('\n'), message.size());
   const bool has_name = resource->kind.has_value();
   const std::string_view name = has_name ? error.resource(*resource->kind) : "";
+  const bool only_reads = operation.starts_with("read") || operation.starts_with("describe");
+  if (resource->kind == ErrorResource::kTopic && is_node_state_topic(name) && !only_reads) {
+    return fmt::format(
+        "topic \"{}\" holds the state of SQL objects, which {} may not change ({})\n"
+        "run the command as the node's owner, or as a super user if the node has ACLs{}",
+        name, user.empty() ? "you" : user, name_of(error.code()), message.substr(line));
+  }
   const std::string what = !has_name      ? "the cluster"
                            : name.empty() ? fmt::format("a required {}", resource->type)
                                           : fmt::format("{} \"{}\"", resource->type, name);

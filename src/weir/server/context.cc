@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "weir/base/node_state_topics.h"
 #include "weir/metadata/topic_config.h"
+#include "weir/server/access/owner_only.h"
 
 namespace weir::server {
 
@@ -41,21 +41,10 @@ Result<replication::PartitionRef> HandlerContext::appended_to(replication::Parti
   return found;
 }
 
-namespace {
-
-bool is_reserved_for_owner(security::Operation operation, const security::Resource& resource) {
-  constexpr std::string_view kBackupRequestTopic = "__weir_sql_export";  // a node loads nothing from it
-  if (operation == security::Operation::kClusterAction) return true;
-  return operation == security::Operation::kWrite && resource.type == security::ResourceType::kTopic &&
-         is_node_state_topic(resource.name) && resource.name != kBackupRequestTopic;
-}
-
-}  // namespace
-
 bool HandlerContext::may(security::Operation operation, const security::Resource& resource) const {
   const Session& session = *request_.session;
   if (session.is_this_node) return true;
-  const bool is_reserved = session.is_other_account && is_reserved_for_owner(operation, resource);
+  const bool is_reserved = access::is_reserved_for_owner(session, operation, resource);
   if (!is_reserved && services_.authorizer.may(session.principal, session.peer->host, operation, resource, session.groups)) return true;
   has_denial_ = true;
   if (services_.audit.is_enabled()) refusal_ = {operation, resource.type, std::string(resource.name)};
@@ -71,7 +60,11 @@ bool HandlerContext::may_on_any(security::Operation operation, security::Resourc
 int32_t HandlerContext::operations(const security::Resource& resource) const {
   const Session& session = *request_.session;
   if (session.is_this_node) return static_cast<int32_t>(security::operations_of(resource.type));
-  return services_.authorizer.operations(session.principal, session.peer->host, resource, session.groups);
+  int32_t allowed = services_.authorizer.operations(session.principal, session.peer->host, resource, session.groups);
+  for (int8_t number = security::kOperationMin; number <= security::kOperationMax; ++number) {
+    if (access::is_reserved_for_owner(session, static_cast<security::Operation>(number), resource)) allowed &= ~(1 << number);
+  }
+  return allowed;
 }
 
 const metadata::Endpoint* HandlerContext::endpoint_of(const metadata::Broker* broker) const {

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/node_state_topics.h"
 #include "weir/console/admin/management_call.h"
 #include "weir/http/json_response.h"
+#include "weir/http/peer.h"
 
 namespace weir::console {
 namespace {
@@ -70,6 +72,12 @@ Result<codec::JsonValue> management_arguments(const ManagementRoute& route, cons
   return arguments;
 }
 
+// Without logins every caller acts as the node, so the brokers cannot tell the owner from other accounts.
+bool changes_node_state(const ManagementRoute& route, const ManagementCall& call) {
+  if (route.method == "GET" || !route.pattern.starts_with("/api/topics")) return false;
+  return is_node_state_topic(route.handler == post_topic ? call.text("name").value_or("") : call.request.path_value("name"));
+}
+
 http::Response management_error(const Error& error) {
   http::Response response = http::json_error(error);
   using enum ErrorCode;
@@ -98,6 +106,8 @@ struct ManagementRoutes::Endpoint {
                               .request = request,
                               .arguments = std::move(*arguments),
                               .patience = {Deadline::at(cluster.environment().executor.now() + kManagementTimeout), {}}};
+    if (changes_node_state(route, call) && !http::is_from_owner(request))
+      co_return http::json_error(403, "the topic holds the state of SQL objects, which only the node's owner may change here");
     Result<std::string> json = co_await route.handler(&call);
     co_return json ? http::json_response(std::move(*json)) : management_error(json.error());
   }

@@ -18,6 +18,7 @@
 #include "weir/protocol/produce.h"
 #include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
+#include "weir/server/access/owner_only.h"
 #include "weir/server/transactional.h"
 
 namespace weir::server::access {
@@ -33,9 +34,10 @@ bool may_write_as_node(const HandlerContext& context, const protocol::ProduceReq
          context.may(Operation::kClusterAction, security::kCluster);
 }
 
-// A permission on the cluster covers every topic except SQL's own.
+// A permission on the cluster covers every topic except SQL's own and those that are reserved for the node's owner.
 bool may_manage_topic(const HandlerContext& context, Operation operation, std::string_view name, bool may_on_cluster) {
-  return (may_on_cluster && !is_sql_state_topic(name)) || context.may(operation, security::topic(name));
+  const bool is_reserved = is_reserved_for_owner(*context.request().session, operation, security::topic(name));
+  return (may_on_cluster && !is_reserved && !is_sql_state_topic(name)) || context.may(operation, security::topic(name));
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "weir/protocol/create_topics.h"
 #include "weir/protocol/metadata.h"
 #include "weir/runtime/wait_queue.h"
+#include "weir/server/access/owner_only.h"
 #include "weir/server/audit/audited.h"
 #include "weir/server/cluster_operations.h"
 #include "weir/server/handlers/handlers.h"
@@ -72,6 +73,8 @@ Task<protocol::CreateTopicsResponse> ask_to_create(HandlerContext& context, cons
 Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) {
   if (name == kOffsetsTopic) co_await context.services().groups.ensure_topic();
   if (is_internal_topic(name) || is_sql_state_topic(name)) co_return ErrorCode::kUnknownTopicOrPartition;
+  if (access::is_reserved_for_owner(*context.request().session, security::Operation::kCreate, security::topic(name)))
+    co_return ErrorCode::kTopicAuthorizationFailed;
   protocol::CreateTopicsRequest create;
   auto& topic = create.topics.emplace_back();
   topic.name = std::move(name);

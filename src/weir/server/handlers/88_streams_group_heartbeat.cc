@@ -10,6 +10,7 @@
 
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/protocol/create_topics.h"
+#include "weir/server/access/owner_only.h"
 #include "weir/server/audit/audited.h"
 #include "weir/server/error_message.h"
 #include "weir/server/handlers/handlers.h"
@@ -56,9 +57,11 @@ Task<std::vector<std::string>> create_internal_topics(HandlerContext& context, c
 // The topics on which the member lacks CREATE. If any does, no topic is created.
 std::vector<std::string> unauthorized_topics(const HandlerContext& context, const std::vector<InternalTopic>& missing) {
   std::vector<std::string> names;
-  if (context.may(security::Operation::kCreate, security::kCluster)) return names;
+  const bool may_all = context.may(security::Operation::kCreate, security::kCluster);
   for (const InternalTopic& one : missing) {
-    if (!context.may(security::Operation::kCreate, security::topic(one.name))) names.push_back(one.name);
+    const security::Resource topic = security::topic(one.name);
+    if (may_all && !access::is_reserved_for_owner(*context.request().session, security::Operation::kCreate, topic)) continue;
+    if (!context.may(security::Operation::kCreate, topic)) names.push_back(one.name);
   }
   return names;
 }
