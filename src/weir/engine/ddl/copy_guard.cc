@@ -7,11 +7,13 @@
 #include <fmt/format.h>
 #include <utility>
 
+#include "weir/engine/catalog/copy_schemas.h"
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/query_error.h"
+#include "weir/sql/endpoint.h"
 
 namespace weir::engine {
 namespace {
@@ -108,6 +110,59 @@ Result<void> check_changed_objects(const Objects& before, const Objects& next, c
       return outside_copy_error(change.name, load);
   }
   return {};
+}
+
+Result<void> check_endpoint_schemas(const Objects& before, const Objects& next) {
+  const CopySchemas copies_before(before.file);
+  const CopySchemas copies_next(next.file);
+  for (const ObjectEntry& entry : next.file.objects) {
+    if (entry.kind != sql::ObjectKind::kEndpoint || is_loaded_as_copy(entry)) continue;
+    const ObjectEntry* const old = before.entry(entry.name);
+    const bool existed = old != nullptr && old->kind == entry.kind && !is_loaded_as_copy(*old);
+    const bool is_among_copies = copies_next.holds(entry);
+    if (is_among_copies == (existed && copies_before.holds(*old))) continue;
+    const std::string schema = entry.name.substr(0, entry.name.find('.'));
+    const auto reject = [](std::string message, std::string hint) {
+      return fail(query_error(SqlState::kObjectNotInPrerequisiteState, std::move(message), std::move(hint)));
+    };
+    if (!is_among_copies) {
+      return reject(fmt::format("endpoint \"{}\" would become live without the copies in schema \"{}\"", entry.name, schema),
+                    "Drop the endpoint first, or move it to another schema.");
+    }
+    if (existed) {
+      return reject(fmt::format("schema \"{}\" has the live endpoint \"{}\", so it cannot hold a copy", schema, entry.name),
+                    "Load the copy into another schema, or add --live.");
+    }
+    return reject(fmt::format("schema \"{}\" holds a copy, so it cannot have the live endpoint \"{}\"", schema, entry.name),
+                  fmt::format("Create it as part of the copy, with weir sql load --schema {} and a file or -e, "
+                              "or use another schema.",
+                              schema));
+  }
+  return {};
+}
+
+void omit_publishing_privileges(const std::vector<sql::Prepared>& statements, const std::optional<sql::SchemaLoad>& load,
+                                std::vector<RequiredPrivilege>& required) {
+  if (!load || load->is_live) return;
+  for (const sql::Prepared& one : statements) {
+    if (const sql::ObjectPtr made = sql::object_of(one); made != nullptr && made->endpoint != nullptr)
+      std::erase(required, RequiredPrivilege{auth::Permission::kAlter, made->name, {}, true});
+  }
+}
+
+std::vector<RequiredPrivilege> publishing_privileges(const Objects& before, const Objects& renamed) {
+  const CopySchemas copies_before(before.file);
+  const CopySchemas copies_next(renamed.file);
+  std::vector<RequiredPrivilege> required;
+  for (size_t i = 0; i < before.file.objects.size(); ++i) {  // renames keep the order
+    const ObjectEntry& old = before.file.objects[i];
+    const ObjectEntry& entry = renamed.file.objects[i];
+    if (entry.kind != sql::ObjectKind::kEndpoint || !copies_before.holds(old) || copies_next.holds(entry)) continue;
+    const auto& endpoint = renamed.catalog.find(entry.name)->endpoint;  // null if it is invalid
+    if (endpoint == nullptr || endpoint->access == sql::Endpoint::Access::kPublic)
+      required.push_back({auth::Permission::kAlter, entry.name, {}, true});
+  }
+  return required;
 }
 
 Task<Result<void>> check_written_topics(EngineContext* context, const Objects* before, const Objects* next,

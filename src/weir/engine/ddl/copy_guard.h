@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "weir/engine/authorizer.h"
 #include "weir/engine/catalog/objects.h"
 #include "weir/engine/context.h"
 #include "weir/engine/object_change.h"
@@ -21,6 +22,12 @@ Result<void> check_unit_mode(const std::vector<ObjectEntry>& removed, const std:
 // Like check_load_statements(), for the objects that are restored, and for those that change because they read others.
 Result<void> check_changed_objects(const Objects& before, const Objects& next, const std::vector<ObjectChange>& changes,
                                    const sql::SchemaLoad& load);
+// A schema of copies gets no other endpoint, and no endpoint changes its listener because copies come or go.
+Result<void> check_endpoint_schemas(const Objects& before, const Objects& next);
+// The endpoints of a copy are never public, so they need no permission for that until a rename takes them out of the copy.
+void omit_publishing_privileges(const std::vector<sql::Prepared>& statements, const std::optional<sql::SchemaLoad>& load,
+                                std::vector<RequiredPrivilege>& required);
+std::vector<RequiredPrivilege> publishing_privileges(const Objects& before, const Objects& renamed);
 // A copy may write only to new topics and to those of earlier copies. A live object must not get the records of a copy.
 Task<Result<void>> check_written_topics(EngineContext* context, const Objects* before, const Objects* next,
                                         const sql::SchemaLoad* load);

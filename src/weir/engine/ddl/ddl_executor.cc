@@ -131,6 +131,7 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
   known.set_resolutions(rest->catalog.resolutions());
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await resolver_.prepare(*sql, &known, caller, request));
   std::vector<RequiredPrivilege> required = required_privileges(prepared, rest->catalog);
+  omit_publishing_privileges(prepared, request->session.load, required);
   add_function_privileges(prepared, rest->removed, store_.objects().catalog, known, required);
   for (const ObjectEntry& entry : rest->removed) {
     const sql::ObjectPtr again = known.find(entry.name);
@@ -161,6 +162,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
   // CASCADE may drop more than the caller sees.
   if (is_restricted) {
     std::vector<RequiredPrivilege> required = required_privileges(*prepared, whole);
+    omit_publishing_privileges(*prepared, request->session.load, required);
     add_function_privileges(*prepared, rest->removed, store_.objects().catalog, rest->catalog, required);
     const Result<void> allowed = co_await privileges_.require(caller, std::move(required));
     if (!allowed) co_return fail(without_names(allowed.error(), seen));
@@ -283,6 +285,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
     WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, plan->changes, *input->load));
     WEIR_CO_CHECK(co_await check_written_topics(&context_, &store_.objects(), &plan->next, &*input->load));
   }
+  WEIR_CO_CHECK(check_endpoint_schemas(store_.objects(), plan->next));
   if (const Result<void> kept = sql::check_endpoint_columns(store_.objects().catalog, plan->next.catalog, defined); !kept)
     co_return fail(privileges_.is_restricted(*caller) ? Error(kept.error().sql_state(), std::string(kMovedColumns))
                                                       : kept.error());
@@ -360,6 +363,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
   if (!plan) co_return fail(plan.error());
   if (const auto& load = options->request->session.load)
     WEIR_CO_CHECK(check_changed_objects(store_.objects(), plan->next, {}, *load));
+  WEIR_CO_CHECK(check_endpoint_schemas(store_.objects(), plan->next));
+  WEIR_CO_CHECK(co_await privileges_.require(caller, publishing_privileges(store_.objects(), plan->next)));
   for (size_t i = 0; i < text->prepared.size(); ++i) {
     text->results[i].warnings = rename_warnings(store_.objects(), plan->next, std::get<sql::RenameObject>(text->prepared[i].what),
                                                 context_.options.authorizer != nullptr);

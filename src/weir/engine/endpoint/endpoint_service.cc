@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/engine/catalog/copy_schemas.h"
 #include "weir/engine/query/view_pins.h"
 
 namespace weir::engine {
@@ -35,8 +36,6 @@ class EndpointRequest final : private runtime::Timer {
 
   const RequestPtr request_ = std::make_shared<Request>();
 };
-
-bool is_part_of_copy(const ObjectEntry& entry) { return entry.load && !entry.load->is_live; }
 
 // Skipped records make a result incomplete, but not outdated.
 bool has_outdated_rows(const WarningSubject& subject) {
@@ -72,7 +71,8 @@ Task<void> EndpointService::refresh_catalog() {
 Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name, bool is_copy) {
   if (store_.objects().entry(name) == nullptr) co_await refresh_catalog();
   const ObjectEntry* const entry = store_.objects().entry(name);
-  if (entry == nullptr || entry->kind != sql::ObjectKind::kEndpoint || is_part_of_copy(*entry) != is_copy)
+  if (entry == nullptr || entry->kind != sql::ObjectKind::kEndpoint ||
+      CopySchemas(store_.objects().file).holds(*entry) != is_copy)
     co_return fail(ErrorCode::kNotFound);
   const sql::ObjectPtr object = store_.objects().catalog.find(name);
   if (object->endpoint == nullptr) {
@@ -109,8 +109,9 @@ bool EndpointService::is_current(const ServedEndpoint& endpoint) const {
 
 std::vector<ServedEndpoint> EndpointService::list() const {
   std::vector<ServedEndpoint> all;
+  const CopySchemas copies(store_.objects().file);
   for (const auto& [name, object] : store_.objects().catalog.all()) {
-    if (object->endpoint == nullptr || is_part_of_copy(*store_.objects().entry(name))) continue;
+    if (object->endpoint == nullptr || copies.holds(*store_.objects().entry(name))) continue;
     const auto comment = object->comments.find("");
     all.push_back({name, object->endpoint, comment == object->comments.end() ? "" : comment->second});
   }
