@@ -108,7 +108,7 @@ TEST(AlertJob, waits_for_a_relay) {
     EXPECT_EQ(firing.state, State::kPending);
     EXPECT_THAT(firing.last_error, testing::HasSubstr("weir.smtp.url"));
     EXPECT_TRUE(shop.dispatcher->lacks_mail_server(*shop.alert));
-    EXPECT_NEAR(static_cast<double>(shop.dispatcher->failing_since_ms(*shop.alert) - firing.updated_at / 1000), 0, 1000);
+    EXPECT_NEAR(static_cast<double>(shop.dispatcher->failing_since_ms(*shop.alert) * 1000 - firing.updated_at), 0, 1'000'000);
   }
 }
 

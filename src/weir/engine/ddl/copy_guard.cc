@@ -122,8 +122,8 @@ Result<void> check_endpoint_schemas(const Objects& before, const Objects& next) 
     const bool is_among_copies = copies_next.holds(entry);
     if (is_among_copies == (existed && copies_before.holds(*old))) continue;
     const std::string schema = entry.name.substr(0, entry.name.find('.'));
-    const auto reject = [](std::string message, std::string hint) {
-      return fail(query_error(SqlState::kObjectNotInPrerequisiteState, std::move(message), std::move(hint)));
+    const auto reject = [](const std::string& message, std::string_view hint) {
+      return fail(query_error(SqlState::kObjectNotInPrerequisiteState, message, hint));
     };
     if (!is_among_copies) {
       return reject(fmt::format("endpoint \"{}\" would become live without the copies in schema \"{}\"", entry.name, schema),
