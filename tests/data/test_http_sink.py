@@ -183,6 +183,27 @@ class HttpSink(NodeTest):
         self.insert(4, 4)
         self.expect([1, 2, 3, 4])
 
+    def test_dropped_sink_keeps_undelivered_rows(self):
+        """Fails if a load replaces a sink that an earlier load has dropped, and with it rows whose records are gone."""
+        file = self.node.work / "shop.sql"
+
+        def load(query):
+            sink = f"CREATE SINK out AS {query} WITH (connector = 'http', url = '{self.target.url}');"
+            file.write_text("CREATE VIEW one AS SELECT 1;" + (sink if query else ""))
+            self.node.command("sql", "load", file)
+
+        self.target.respond = lambda _: (503, {})
+        self.insert(1, 3)
+        load("SELECT n FROM events")
+        self.wait_for_status("retrying.*503")
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        load(None)
+        with self.assertRaisesRegex(Failure, "accept the loss"):
+            load("SELECT n + 1 AS n FROM events")
+        self.target.respond = lambda _: None
+        load("SELECT n FROM events")
+        self.expect([1, 2, 3])
+
     def test_paused_input_is_no_error(self):
         """Fails if weir doctor blames a sink for a view that a user has paused."""
         self.node.query("CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM events")

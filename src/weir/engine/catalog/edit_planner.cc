@@ -261,12 +261,15 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
                         : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
   if (needs_history && wanted.connector() != nullptr && request_.facts->dataflow(old.name).may_keep_recovered_rows)
     return "its target may have rows from before a recovery, whose records are lost";
-  // A rebuilt sink must compute those rows again.
+  // A rebuilt sink must compute those rows again. One that a load has dropped does not report whether it has any.
   const bool has_undelivered_rows = request_.facts->dataflow(old.name).has_undelivered_rows;
-  return needs_history || has_undelivered_rows ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_,
-                                                            request_.copied_table, request_.truncated_table},
-                                                           old, wanted)
-                                               : "";
+  const bool is_saved_sink = before_.dataflow(old)->connector() != nullptr && before_.entry(old.name) != &old;
+  if (!needs_history && !has_undelivered_rows && !is_saved_sink) return "";
+  std::string loss = find_loss(
+      {before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_, request_.copied_table, request_.truncated_table},
+      old, wanted);
+  if (has_undelivered_rows && !loss.empty()) loss += ", and the rows that its target has yet to accept would be discarded";
+  return loss;
 }
 
 bool EditPlanner::is_renamed(const std::string& view) const {
