@@ -165,6 +165,8 @@ weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_edits
   ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
 weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_holds
   ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
+weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_sinks
+  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 PROPERTIES FIXTURES_REQUIRED release_0.5.0)
 weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 PROPERTIES FIXTURES_REQUIRED release_0.5.0
   COMMAND ${here}/cluster/run --no-skips --only rolling_upgrade)
 
