@@ -44,8 +44,12 @@ class TargetTest(PostgresSinkTest):
             self.node.objects()["s"]["sql"].replace("CREATE", "CREATE OR REPLACE", 1)[:-1] + ", on_error = 'dead_letter')"
         )
         self.node.query("ALTER SINK s RESEND")
-        self.eventually(lambda: self.node.objects()["s"].get("dead_letters"), count)
-        return [int(key) for key, _ in self.node.sink_records("s.dead")]
+
+        def keys():  # a row that was to blame before RESEND has two letters
+            return list(dict.fromkeys(int(key) for key, _ in self.node.sink_records("s.dead")))
+
+        self.eventually(lambda: len(keys()), count)
+        return keys()
 
     def respell_keys(self, key_type):
         self.target(f"CREATE TABLE s (id {key_type} PRIMARY KEY, a int, mine serial)")
@@ -219,8 +223,8 @@ class TargetTest(PostgresSinkTest):
         self.wait_for_rows("s", ["2|2|2", "3|1|"])
 
     def test_rebuild_keeps_rejected_rows(self):
-        """Property: a sink that replaces its rows keeps the old version of a rejected one, also if it stages its changes. Fails if it
-        deletes that row, because a cascade then takes its children for good."""
+        """Property: a sink that replaces its rows keeps the old version of a rejected one, also if it stages its changes.
+        Fails if it deletes that row, because a cascade then takes its children for good."""
         self.node.query("CREATE TABLE t (id int PRIMARY KEY, a int)", "INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)")
         for name, unique in ("plain", ""), ("staged", "UNIQUE"):
             self.target(f"CREATE TABLE {name} (id int PRIMARY KEY, a int {unique} CHECK (a > 0))")
