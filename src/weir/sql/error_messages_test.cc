@@ -300,7 +300,8 @@ constexpr Mistake kMistakes[] = {
     {"ALTER JOB »1.5 MOVE TO 2", "invalid job number", "SHOW JOBS lists the jobs"},
     {"ALTER JOB 1 MOVE TO »''", "the node name is empty", ""},
     {"»ALTER VIEW big SET (a = 1)",
-     "ALTER supports only the columns and keys of tables, RENAME TO, SET SCHEMA, OWNER TO, PAUSE, RESUME, RESEND, ACCEPT, REVERT, "
+     "ALTER supports only the columns and keys of tables, RENAME TO, SET SCHEMA, OWNER TO, PAUSE, RESUME, RESEND, ACCEPT, "
+     "REVERT, "
      "REBUILD, DISCARD, "
      "REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
