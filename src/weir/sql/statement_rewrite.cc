@@ -14,6 +14,7 @@
 #include "weir/sql/insert_rewrite.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/parser/query_walker.h"
 #include "weir/sql/schema_names.h"
 #include "weir/sql/statement_options.h"
 #include "weir/sql/table_alteration.h"
@@ -56,13 +57,13 @@ struct RenameTarget {
 };
 
 // Replaces the references of a query to one relation. A WITH query of the same name hides the relation.
-class RelationRenamer {
+class RelationRenamer final : private QueryWalker {
  public:
   RelationRenamer(std::string_view text, std::string_view from, RenameTarget to, TextEdits& edits, bool has_other_queries = false)
       : text_(text), from_(from), to_(to), edits_(edits), has_other_queries_(has_other_queries) {}
 
   void rename_in(const Select& query) {
-    visit(query);
+    walk(query);
     if (unaliased_.empty()) return;
     // The old name stays as an alias if it may qualify a column, or if the new one may mean something else.
     const std::vector<Token> tokens = tokens_of(text_);
@@ -82,12 +83,7 @@ class RelationRenamer {
   }
 
   // For ON CONFLICT and RETURNING.
-  void rename_in(const InsertStatement& insert) {
-    for (const SelectItem& item : insert.returning) visit(item.value);
-    if (!insert.on_conflict) return;
-    for (const SelectItem& item : insert.on_conflict->assignments) visit(item.value);
-    visit(insert.on_conflict->where);
-  }
+  void rename_in(const InsertStatement& insert) { walk(insert); }
 
   // What rename_in() has found.
   const std::vector<const Relation*>& references() const { return references_; }
@@ -99,41 +95,17 @@ class RelationRenamer {
   }
 
  private:
-  bool is_hidden(std::string_view name) const { return std::ranges::find(with_names_, name) != with_names_.end(); }
-
-  void visit(const Select& query) {
-    const size_t outer = with_names_.size();
-    for (const NamedQuery& named : query.with) {
-      visit(*named.query);
-      with_names_.emplace_back(named.name.text);
-    }
-    for (const SetPart& part : query.parts) visit(*part.query);
-    for (const std::vector<ExprPtr>& row : query.rows) visit(row);
-    for (const SelectItem& item : query.items) visit(item.value);
-    for (const ExprPtr* const expr : {&query.where, &query.having, &query.limit, &query.offset}) visit(*expr);
-    visit(query.distinct_on);
-    visit(query.group_by);
-    visit(query.order);
-    visit(query.from);
+  void leave_query(const Select& query) override {
     if (query.from.at.begin == query.at.begin && !query.from.name.text.empty()) unaliased_.clear();  // CREATE SINK ... FROM
-    with_names_.resize(outer);
   }
 
-  void visit(const Relation& relation) {
-    if (relation.query != nullptr) visit(*relation.query);
-    for (const ExprPtr* const expr : {&relation.function, &relation.window, &relation.slide, &relation.as_of}) visit(*expr);
-    for (const ExprPtr& expr : relation.alignment) visit(expr);
-    if (relation.join != nullptr) {
-      visit(relation.join->left);
-      visit(relation.join->right);
-      visit(relation.join->condition);
-    }
+  void on_relation(const Relation& relation) override {
     const Identifier& name = relation.name;
     if (name.text != from_) return;
-    if (!name.is_qualified && is_hidden(from_)) return;
+    if (!name.is_qualified && is_with_query(from_)) return;
     references_.push_back(&relation);
     const std::string spelled = to_.spelled_like(text_.substr(name.at.begin, name.at.end - name.at.begin));
-    edits_.replace(name.at, (to_.schema.empty() && is_hidden(to_.name) ? "public." : "") + spelled);
+    edits_.replace(name.at, (to_.schema.empty() && is_with_query(to_.name) ? "public." : "") + spelled);
     if (!relation.alias) unaliased_.push_back(&relation);
   }
 
@@ -148,28 +120,11 @@ class RelationRenamer {
     edits_.replace({words.front().at.begin, table.at.begin}, words.front().is_quoted ? " " : "");
   }
 
-  void visit(const ExprPtr& expr) {
-    if (expr == nullptr) return;
-    if (expr->kind == Expr::Kind::kName || expr->kind == Expr::Kind::kStar) remove_schema(*expr);
-    has_star_ = has_star_ || expr->kind == Expr::Kind::kStar;
-    for (const ExprPtr& operand : expr->operands) {
-      if (expr->kind == Expr::Kind::kCall && operand != nullptr && operand->kind == Expr::Kind::kName &&
-          operand->words.size() == 1)
-        arguments_.emplace_back(operand->words.front().text);
-    }
-    visit(expr->operands);
-    visit(expr->filter);
-    visit(expr->order);
-    if (expr->query != nullptr) visit(*expr->query);
-    if (expr->over == nullptr) return;
-    visit(expr->over->partition);
-    visit(expr->over->order);
-  }
-  void visit(const std::vector<ExprPtr>& all) {
-    for (const ExprPtr& expr : all) visit(expr);
-  }
-  void visit(const std::vector<OrderItem>& order) {
-    for (const OrderItem& item : order) visit(item.value);
+  void on_expr(Expr& expr, const Expr* parent) override {
+    if (expr.kind == Expr::Kind::kName || expr.kind == Expr::Kind::kStar) remove_schema(expr);
+    has_star_ = has_star_ || expr.kind == Expr::Kind::kStar;
+    if (parent != nullptr && parent->kind == Expr::Kind::kCall && expr.kind == Expr::Kind::kName && expr.words.size() == 1)
+      arguments_.emplace_back(expr.words.front().text);
   }
 
   std::string_view text_;
@@ -177,7 +132,6 @@ class RelationRenamer {
   RenameTarget to_;
   TextEdits& edits_;
   bool has_other_queries_;  // in the text, whose names do not matter
-  std::vector<std::string_view> with_names_;
   std::vector<const Relation*> unaliased_;
   std::vector<const Relation*> references_;
   std::vector<std::string_view> arguments_;  // the unqualified names that are passed to functions

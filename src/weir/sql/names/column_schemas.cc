@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/query_walker.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/schema_names.h"
 #include "weir/sql/statement_rewrite.h"
@@ -38,7 +39,7 @@ struct TableQualifier {
 };
 
 // Finds the relation that each qualifier of a statement names.
-class QualifierFinder {
+class QualifierFinder final : private QueryWalker {
  public:
   explicit QualifierFinder(const Statement& statement) {
     const auto& what = statement.what;
@@ -47,14 +48,17 @@ class QualifierFinder {
         endpoint != nullptr ? std::get_if<InsertStatement>(&endpoint->body) : std::get_if<InsertStatement>(&what);
     if (const auto* const update = std::get_if<UpdateStatement>(&what)) {
       generated_at_ = update->table.at.begin;
-      visit(update->query.query, update->returning);
+      walk(update->query.query, update->returning);
       return;
     }
-    for (const Select* const query : queries_in(statement)) visit(*query);
-    if (insert != nullptr) visit(*insert);
+    for (const Select* const query : queries_in(statement)) walk(*query);
+    if (insert != nullptr) {
+      insert->alias ? add_name(insert->alias->text) : add_table(insert->table, insert->table.at.end);
+      walk(*insert);
+    }
     if (const auto* const alter = std::get_if<AlterTableStatement>(&what)) {
       add_table(alter->table, alter->table.at.end);
-      for (const AlterTableStatement::Action& action : alter->actions) visit(action.conversion);
+      for (const AlterTableStatement::Action& action : alter->actions) walk(action.conversion);
     }
   }
 
@@ -87,85 +91,44 @@ class QualifierFinder {
 
   // Visits `part` without the relations of the current query that precede `end`.
   template <typename Part>
-  void visit_after(size_t end, const Part& part) {
+  void walk_after(size_t end, const Part& part) {
     const auto hide = [&](bool is_hidden) {
       for (size_t i = end; i-- > 0 && relations_[i].level == level_;) is_hidden ? ++relations_[i].hidden : --relations_[i].hidden;
     };
     hide(true);
-    visit(part);
+    walk(part);
     hide(false);
   }
 
-  void visit(const InsertStatement& insert) {
-    insert.alias ? add_name(insert.alias->text) : add_table(insert.table, insert.table.at.end);
-    for (const SelectItem& item : insert.returning) visit(item.value);
-    if (!insert.on_conflict) return;
-    for (const SelectItem& item : insert.on_conflict->assignments) visit(item.value);
-    visit(insert.on_conflict->where);
-  }
-
-  void visit(const Select& query, const std::vector<SelectItem>& returning = {}) {
-    const size_t outer_relations = relations_.size();
-    const size_t outer_names = with_names_.size();
-    ++level_;
-    for (const NamedQuery& named : query.with) {
-      visit(*named.query);
-      with_names_.emplace_back(named.name.text);
-    }
-    for (const SetPart& part : query.parts) visit(*part.query);
-    visit(query.from);
-    for (const std::vector<ExprPtr>& row : query.rows) visit(row);
-    for (const SelectItem& item : query.items) visit(item.value);
-    for (const SelectItem& item : returning) visit(item.value);
-    for (const ExprPtr* const expr : {&query.where, &query.having}) visit(*expr);
-    visit(query.distinct_on);
-    visit(query.group_by);
-    visit(query.order);
+  void enter_query(const Select&) override { ++level_; }
+  void leave_query(const Select&) override {
+    while (!relations_.empty() && relations_.back().level == level_) relations_.pop_back();
     --level_;
-    relations_.resize(outer_relations);
-    with_names_.resize(outer_names);
   }
 
-  void visit(const Relation& relation) {
-    if (const Join* const join = relation.join.get()) {
-      const size_t first = relations_.size();
-      visit(join->left);
-      visit(join->right);
-      return visit_after(first, join->condition);
-    }
-    if (relation.query != nullptr) visit_after(relation.is_lateral ? 0 : relations_.size(), *relation.query);
-    visit(relation.function);
-    visit(relation.as_of);
+  void walk_join(const Join& join) override {
+    const size_t first = relations_.size();
+    walk(join.left);
+    walk(join.right);
+    walk_after(first, join.condition);
+  }
+  void walk_subquery(const Relation& relation) override {
+    walk_after(relation.is_lateral ? 0 : relations_.size(), *relation.query);
+  }
+
+  void on_relation(const Relation& relation) override {
     const Identifier& name = relation.name;
-    const bool is_with_query = !name.is_qualified && std::ranges::contains(with_names_, name.text);
     if (relation.alias && relation.alias->at.begin != generated_at_) {
       add_name(relation.alias->text);
     } else if (relation.function != nullptr) {
       add_name(relation.function->words[0].bare());
     } else if (!name.text.empty() && relation.match == nullptr) {
-      is_with_query ? add_name(name.text) : add_table(name, relation.at.end);
+      !name.is_qualified&& is_with_query(name.text) ? add_name(name.text) : add_table(name, relation.at.end);
     }
   }
 
-  void visit(const ExprPtr& expr, const Expr* parent = nullptr) {
-    if (expr == nullptr) return;
-    if (expr->kind == Expr::Kind::kName || expr->kind == Expr::Kind::kStar) return visit_name(*expr, parent);
-    for (const ExprPtr& operand : expr->operands) visit(operand, expr.get());
-    visit(expr->filter);
-    visit(expr->order);
-    if (expr->query != nullptr) visit(*expr->query);
-    if (expr->over == nullptr) return;
-    visit(expr->over->partition);
-    visit(expr->over->order);
-  }
-  void visit(const std::vector<ExprPtr>& all) {
-    for (const ExprPtr& expr : all) visit(expr);
-  }
-  void visit(const std::vector<OrderItem>& order) {
-    for (const OrderItem& item : order) visit(item.value);
-  }
-
-  void visit_name(Expr& expr, const Expr* parent) {
+  void on_expr(Expr& expr, const Expr* parent) override {
+    if (expr.kind != Expr::Kind::kName && expr.kind != Expr::Kind::kStar) return;
     const std::vector<Identifier>& words = expr.words;
     if (words.empty() || words.front().at.begin == generated_at_) return;
     const bool is_star = expr.kind == Expr::Kind::kStar;
@@ -192,7 +155,6 @@ class QualifierFinder {
   }
 
   std::vector<NamedRelation> relations_;  // of the enclosing queries and the current one
-  std::vector<std::string_view> with_names_;
   size_t level_ = 0;
   uint32_t generated_at_ = UINT32_MAX;  // the position of the alias and the columns that the parser adds to UPDATE and DELETE
 };
