@@ -194,9 +194,22 @@ class SinkDelivery(PostgresSinkTest):
             self.eventually(rows, results[one], what=what, ignoring=(Failure, FileNotFoundError))
         self.eventually(lambda: set(self.statuses("state").values()), {"running"})
 
+    def start_weir(self):
+        return self.start_node()
+
+    def end_faults(self):
+        for receiver, *_ in self.sinks.values():
+            receiver.end()
+
+    def recover(self):
+        """Called while each sink has rows that its receiver lacks."""
+        if self.random.random() < 0.4:
+            self.node.restart()
+        self.end_faults()
+
     def run_seed(self, seed):
         self.random, self.next_id, self.sinks = random.Random(seed), 100, {}
-        self.node = self.start_node()
+        self.node = self.start_weir()
         self.node.query("CREATE TABLE stock (id int PRIMARY KEY, n int)", "CREATE TABLE moves (id int, n int)")
         statements = []
         for number, (kind, query, more) in enumerate(SINKS):
@@ -219,10 +232,7 @@ class SinkDelivery(PostgresSinkTest):
                 lambda errors=errors: [name for name, count in self.statuses("errors").items() if count == errors[name]], []
             )
             self.change_rows()
-            if self.random.random() < 0.4:
-                self.node.restart()
-            for receiver, *_ in self.sinks.values():
-                receiver.end()
+            self.recover()
             self.expect_results(faults)
         self.node.stop()
 
