@@ -145,6 +145,24 @@ class LocalFiles(NodeTest):
             file.write("later\n")
         self.eventually(lambda: self.node.query("SELECT count(*) FROM notes"), ["2"])
 
+    def test_links_of_another_account(self):
+        """Fails if an account that may write to a log's directory makes the owner's source read a private file."""
+        self.start()
+        logs = Path(self.enterContext(temporary_directory())).resolve()
+        os.chown(logs, NOBODY, NOBODY)
+        run("sh", "-c", f"cd {logs} && echo first >1.log && ln -s 1.log app.log && ln -s . here", user=NOBODY)
+        for name, path in {"one": "app.log", "many": "here/app*.log"}.items():
+            self.node.query(f"CREATE SOURCE {name} WITH (connector = 'file', path = '{logs / path}')")
+            self.eventually(lambda name=name: self.node.query(f"SELECT * FROM {name}"), ["first"])
+        run("ln", "-sfn", self.file, logs / "app.log", user=NOBODY)
+        objects = self.node.objects
+        self.eventually(lambda: [name for name in ("one", "many") if "another account" not in str(objects()[name])], [])
+        self.assertEqual(self.node.query("SELECT * FROM one UNION ALL SELECT * FROM many"), ["first", "first"])
+        secret = (
+            f"CREATE SINK s FROM one WITH (connector = 'http', token = '${{file:{logs}/app.log}}', url = '{self.target.url}')"
+        )
+        self.assertIn("another account", self.node.psql(secret).stderr)
+
     def test_state_topics_of_the_owner(self):
         """Property: another account cannot create, delete or reconfigure the topics of the node's state, on any listener."""
         self.start("auto.create.topics.enable=true")

@@ -55,7 +55,12 @@ Result<std::string> path_within(const std::string& path, const std::vector<std::
   Result<std::string> canonical = runtime::canonical_path(path);
   if (is_owners_choice(roots)) {
     if (!canonical) return fail(ErrorCode::kUnavailable, canonical.error().message());
-    return canonical;
+    canonical = runtime::canonical_path_without_foreign_links(path);
+    if (canonical) return canonical;
+    if (canonical.error().code() != ErrorCode::kPermissionDenied)
+      return fail(ErrorCode::kUnavailable, canonical.error().message());
+    return fail(ErrorCode::kPermissionDenied,
+                fmt::format("{}; to allow it, add the directories of both to {}", canonical.error().message(), option));
   }
   for (const std::string& root : roots) {
     if (!canonical && (root == "/" || (is_at_or_below(path, root) && !path.contains("/.."))))

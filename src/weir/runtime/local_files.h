@@ -21,6 +21,9 @@ std::optional<std::string> environment_variable(const std::string& name);
 // Resolves the symbolic links, "." and ".." of an absolute path. Its last components need not exist; kInvalidArgument if one of
 // those is ".." or a link to a missing file.
 Result<std::string> canonical_path(const std::string& path);
+// The same, but kPermissionDenied for a link of another account that leads to something which that account does not own. It may
+// have been planted to make this process read or write there. Links of root and of the process's user are always followed.
+Result<std::string> canonical_path_without_foreign_links(const std::string& path);
 
 // The names in a directory, in no particular order.
 Result<std::vector<std::string>> names_in_directory(const std::string& path);

@@ -6,9 +6,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <climits>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 
 #include <fmt/core.h>
 
@@ -45,6 +48,47 @@ Result<LocalFileInfo> stat_local_file(int fd, const std::string& path) {
                        .is_deleted = status.stx_nlink == 0};
 }
 
+struct OwnedEntry {
+  uid_t owner = 0;
+  std::string link_target;  // empty unless it is a symbolic link
+};
+
+// Reads both through one descriptor, so that they belong to the same link.
+Result<OwnedEntry> read_owned_entry(const std::string& path) {
+  const int fd = ::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+  if (fd < 0) return local_file_failure(path, errno);
+  struct stat status{};
+  std::array<char, PATH_MAX> target{};
+  ssize_t bytes = ::fstat(fd, &status);
+  if (bytes == 0 && S_ISLNK(status.st_mode)) bytes = ::readlinkat(fd, "", target.data(), target.size());
+  const int error = errno;
+  ::close(fd);
+  if (bytes < 0) return local_file_failure(path, error);
+  return OwnedEntry{status.st_uid, std::string(target.data(), static_cast<size_t>(bytes))};
+}
+
+// Resolves `path` from the canonical directory `at`, and checks the owner of each link.
+Result<std::filesystem::path> follow_own_links(std::filesystem::path at, const std::filesystem::path& path, int& links_left) {
+  for (const std::filesystem::path& part : path) {
+    if (part == "..") at = at.parent_path();
+    if (part.empty() || part == "." || part == "..") continue;
+    const std::filesystem::path link = at /= part;
+    const Result<OwnedEntry> entry = read_owned_entry(link);
+    if (!entry && entry.error().code() != ErrorCode::kNotFound) return fail(entry.error());
+    if (!entry || entry->link_target.empty()) continue;
+    if (--links_left < 0) return local_file_failure(link, ELOOP);
+    WEIR_TRY(at, follow_own_links(link.parent_path(), entry->link_target, links_left));
+    if (entry->owner == 0 || entry->owner == ::geteuid()) continue;
+    WEIR_TRY(const OwnedEntry target, read_owned_entry(at));
+    if (target.owner != entry->owner) {
+      return fail(
+          ErrorCode::kPermissionDenied,
+          fmt::format("the symbolic link \"{}\" belongs to another account, which does not own its target", link.string()));
+    }
+  }
+  return at;
+}
+
 }  // namespace
 
 std::optional<std::string> environment_variable(const std::string& name) {
@@ -70,6 +114,14 @@ Result<std::string> canonical_path(const std::string& path) {
     if (last != "/" && last != "/.") missing.insert(0, last);
     existing.resize(slash);
   }
+}
+
+Result<std::string> canonical_path_without_foreign_links(const std::string& path) {
+  constexpr int kLinksMax = 40;  // as in Linux
+  WEIR_CHECK(canonical_path(path));
+  int links_left = kLinksMax;
+  WEIR_TRY(const std::filesystem::path resolved, follow_own_links("/", path, links_left));
+  return resolved.string();
 }
 
 Result<std::vector<std::string>> names_in_directory(const std::string& path) {
