@@ -45,6 +45,7 @@ class AccessParser {
     to.has_authorizer = member(from, "authorizer", Kind::kBool).flag;
     for (const codec::JsonValue& one : list(from, "super_users")) to.super_users.insert(one.text);
     for (const codec::JsonValue& one : list(from, "users")) to.directory.users.push_back(user(one));
+    to.directory.has_details = member(from, "knows_removed_users", Kind::kBool).flag;
     for (const codec::JsonValue& one : list(from, "removed_users")) to.directory.removed.push_back(one.text);
     for (const codec::JsonValue& one : list(from, "acls")) to.acls.push_back(acl(one));
     for (const codec::JsonValue& one : list(from, "quotas")) to.quotas.push_back(quota(one));
@@ -126,7 +127,8 @@ std::string access_text(const Access& access) {
   json.begin_object().field("authorizer", access.has_authorizer).key("super_users").array(access.super_users);
   json.key("users").begin_array();
   for (const client::User& user : access.directory.users) write_saved_user(json, user);
-  json.end_array().key("removed_users").array(access.directory.removed).key("acls").begin_array();
+  json.end_array().field("knows_removed_users", access.directory.has_details);
+  json.key("removed_users").array(access.directory.removed).key("acls").begin_array();
   for (const client::AclBinding& acl : access.acls) write_saved_acl(json, acl);
   json.end_array().key("quotas").begin_array();
   for (const client::QuotaEntry& quota : access.quotas) write_saved_quota(json, quota);

@@ -80,16 +80,17 @@ class AccessPlanner {
 
   void plan_acls() {
     std::ranges::set_difference(saved_.acls, local_.acls, std::back_inserter(plan_.added.acls));
-    for (const client::AclBinding& acl : saved_.acls) {
-      const auth::Principal principal = auth::Principal::parse(acl.principal);
-      // Neither a role nor the user of an identity provider has an ID of its own.
-      if (!std::ranges::contains(saved_.directory.removed, principal.name))
-        plan_.owners.try_emplace(acl.principal, auth::kExternalUserId);
+    // Neither a role nor the user of an identity provider has an ID of its own.
+    for (const client::AclBinding& acl : saved_.acls) plan_.owners.try_emplace(acl.principal, auth::kExternalUserId);
+    if (!local_.directory.has_details) return;
+    std::set<std::string> removed;
+    for (const client::AclBinding& acl : plan_.added.acls) {
+      auth::Principal principal = auth::Principal::parse(acl.principal);
+      const bool permits_user = acl.permission == client::kAllowAcl && principal.type == auth::kUser && principal.name != "*";
+      if (permits_user && !strangers_.contains(principal.name) && saved_.directory.may_have_removed(principal.name))
+        removed.insert(std::move(principal.name));
     }
-    if (plan_.added.acls.empty() || !local_.directory.has_details) return;
-    for (const std::string& name : saved_.directory.removed) {
-      if (!strangers_.contains(name)) plan_.added.directory.removed.push_back(name);
-    }
+    plan_.added.directory.removed.assign_range(removed);
   }
 
   void plan_quotas() {

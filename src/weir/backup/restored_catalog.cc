@@ -61,6 +61,10 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
     }
   }
   for (const std::string& owner : owners) {
+    if (const auto other = target.owners.find(owner); other != target.owners.end() && other->second != auth::kExternalUserId) {
+      warnings.push_back(fmt::format("the objects of an earlier {}, who was removed before the backup, stay paused", owner));
+      continue;
+    }
     warnings.push_back(
         fmt::format("objects of {} do not run until they have an owner here, because their owner is not restored\n"
                     "{}",

@@ -83,6 +83,10 @@ Task<Result<void>> revoke_permissions(Cluster& cluster, std::string principal, s
 
 }  // namespace
 
+bool UserDirectory::may_have_removed(const std::string& name) const {
+  return has_details ? std::ranges::contains(removed, name) : !std::ranges::binary_search(users, name, {}, &User::name);
+}
+
 Task<Result<UserDirectory>> describe_users(Cluster& cluster, bool with_keys, Patience patience) {
   protocol::DescribeUserScramCredentialsRequest request;
   request.weir_details = true;
@@ -92,6 +96,7 @@ Task<Result<UserDirectory>> describe_users(Cluster& cluster, bool with_keys, Pat
   if (response.error_code != ErrorCode::kNone) co_return fail(response_error(response.error_code, response.error_message));
   const auto owned = [](const SharedBytes& bytes) { return Bytes(bytes.view().begin(), bytes.view().end()); };
   UserDirectory directory{.users = {}, .has_details = response.weir_has_details, .removed = response.weir_removed_users};
+  for (const std::string& text : response.weir_mirrored_users) directory.mirrored.push_back(MirroredUser::decode(text));
   for (const auto& result : response.results) {
     User& user = directory.users.emplace_back(User{.name = result.user, .mechanisms = {}, .id = result.weir_user});
     for (const auto& credential : result.credential_infos) {
@@ -120,11 +125,11 @@ Task<Result<std::vector<AclBinding>>> check_new_user(Cluster& cluster, std::stri
   WEIR_CO_TRY(const UserDirectory directory, co_await describe_users(cluster, false, patience));
   if (std::ranges::contains(directory.users, user, &User::name)) co_return std::vector<AclBinding>();
   const auto permissions = static_cast<uint64_t>(std::ranges::count(acls, kAllowAcl, &AclBinding::permission));
-  if (keeps_acls || permissions == 0 || !std::ranges::contains(directory.removed, user)) co_return acls;
+  if (keeps_acls || permissions == 0 || !directory.may_have_removed(user)) co_return acls;
   co_return fail(
       ErrorCode::kAlreadyExists,
-      fmt::format("a removed user \"{}\" has left {}, which the new user would inherit; delete the ACLs of that name first", user,
-                  counted(permissions, "permission")));
+      fmt::format("the name \"{}\" has {}, possibly of a removed user, which the new user would inherit; delete its ACLs first",
+                  user, counted(permissions, "permission")));
 }
 
 // A request may name each user only once, so each mechanism needs its own request.

@@ -13,6 +13,7 @@
 #include "weir/auth/secret.h"
 #include "weir/client/admin_acls.h"
 #include "weir/client/cluster.h"
+#include "weir/protocol/weir/mirrored_user.h"
 
 namespace weir::client {
 
@@ -30,6 +31,10 @@ struct UserDirectory {
   std::vector<User> users;                // sorted by name
   bool has_details = false;               // IDs, keys and `removed`; Apache Kafka and Weir 0.5.0 have none
   std::vector<std::string> removed = {};  // see protocol/weir/removed_users.h
+  std::vector<MirroredUser> mirrored = {};
+
+  // Whether the permissions of a name, if it has any, may be those of a removed user.
+  bool may_have_removed(const std::string& name) const;
 };
 
 // `with_keys` needs ClusterAction on the cluster.
@@ -37,8 +42,8 @@ Task<Result<UserDirectory>> describe_users(Cluster& cluster, bool with_keys, Pat
 // The result is sorted by name.
 Task<Result<std::vector<User>>> list_users(Cluster& cluster, Patience patience);
 
-// Returns the ACLs that name `user` although it does not exist, and so would apply to it. Errors: kAlreadyExists if they are the
-// permissions of a removed user, unless `keeps_acls` is true.
+// Returns the ACLs that name `user` although it does not exist, and so would apply to it. Errors: kAlreadyExists if they may be
+// the permissions of a removed user, unless `keeps_acls` is true.
 Task<Result<std::vector<AclBinding>>> check_new_user(Cluster& cluster, std::string user, bool keeps_acls, Patience patience);
 // Sets or replaces the user's credentials for every SCRAM mechanism. Only salted passwords are sent. `expire_tokens` also expires
 // the user's delegation tokens. Returns the number of remaining tokens, or nullopt if the controller is Apache Kafka, which does

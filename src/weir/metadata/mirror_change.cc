@@ -33,6 +33,8 @@ void visit_fields(auto& field, MirrorChange& change) {
   field("remove", change.removed_acls);
   field("update", change.updates);
   field("adopt", change.adopted_acls);
+  field("removed_user", change.removed_users);
+  field("user", change.users);
 }
 
 std::string MirrorChange::encode() const { return to_field_text(*this); }

@@ -3,6 +3,7 @@
 
 #include "weir/metadata/mirror_partition.h"
 #include "weir/protocol/weir/mirror_wire.h"
+#include "weir/protocol/weir/mirrored_user.h"
 
 namespace weir::metadata {
 
@@ -16,7 +17,7 @@ struct MirrorChange {
     kDelete,
     kSyncTopic,       // creates or updates the one of `topics`, with `partitions` and `config`
     kSetPhase,        // moves `topics` to `phase`, if their phase_epoch is current
-    kSyncAcls,        // `added_acls`, `removed_acls` and `adopted_acls`
+    kSyncAcls,        // `added_acls`, `removed_acls`, `adopted_acls`, `removed_users` and `users`
     kSavePartitions,  // `updates`; needs no mirror
     kSaveFindings,    // `config` has the text of each changed part
     kDropSqlTopic,    // deletes the one of `topics`, if its local ID is `source_id`
@@ -33,7 +34,9 @@ struct MirrorChange {
   std::vector<Acl> added_acls = {};
   std::vector<Uuid> removed_acls = {};
   std::vector<MirrorPartitionUpdate> updates = {};
-  std::vector<Uuid> adopted_acls = {};  // local ACLs that count as copied from now on
+  std::vector<Uuid> adopted_acls = {};          // local ACLs that count as copied from now on
+  std::vector<std::string> removed_users = {};  // see removed_users.h
+  std::vector<MirroredUser> users = {};
 
   std::string encode() const;
   static MirrorChange decode(std::string_view text);

@@ -1,5 +1,6 @@
 #include "weir/metadata/removed_users.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -10,6 +11,9 @@
 namespace weir::metadata {
 namespace {
 
+// The records must fit one batch. With more removed users than this, the marks stay incomplete.
+constexpr size_t kMarksPerChangeMax = 1'000;
+
 const ConfigMap& removal_marks(const MetadataImage& image) { return image.config({ConfigResourceType::kBroker, ""}); }
 
 std::string removal_key(const std::string& user) { return std::string(kRemovedUserPrefix) + user; }
@@ -19,24 +23,49 @@ MetadataRecord removal_mark_record(const std::string& user, std::optional<std::s
       protocol::ConfigRecord{static_cast<int8_t>(ConfigResourceType::kBroker), "", removal_key(user), std::move(value)});
 }
 
+bool has_complete_marks(const MetadataImage& image) { return removal_marks(image).contains(removal_key("")); }
+
+bool has_credential(const MetadataImage& image, const std::string& user) {
+  return image.scram.contains(ScramKey{1, user}) || image.scram.contains(ScramKey{2, user});
+}
+
+// The user to whom an ACL gives a permission; empty if it denies, or is for a role or for everyone.
+std::string permitted_user(const Acl& acl) {
+  auth::Principal principal = auth::Principal::parse(acl.principal);
+  const bool permits_user = acl.permission_type == kAclAllow && principal.type == auth::kUser && principal.name != "*";
+  return permits_user ? std::move(principal.name) : "";
+}
+
+std::vector<std::string> marked_users(const MetadataImage& image) {
+  std::vector<std::string> users;
+  for (const auto& [key, value] : removal_marks(image)) {
+    if (key.starts_with(kRemovedUserPrefix) && key != kRemovedUserPrefix) users.push_back(key.substr(kRemovedUserPrefix.size()));
+  }
+  return users;
+}
+
 std::set<std::string> users_with_permissions(const MetadataImage& image, const std::set<Uuid>& ignored_acls) {
   std::set<std::string> users;
   for (const auto& [id, acl] : image.acls) {
-    if (acl.permission_type != kAclAllow || ignored_acls.contains(id)) continue;
-    auth::Principal principal = auth::Principal::parse(acl.principal);
-    if (principal.type == auth::kUser) users.insert(std::move(principal.name));
+    if (!ignored_acls.contains(id)) users.insert(permitted_user(acl));
   }
+  users.erase("");
   return users;
 }
 
 }  // namespace
 
 std::vector<std::string> removed_users(const MetadataImage& image) {
-  std::vector<std::string> users;
-  for (const auto& [key, value] : removal_marks(image)) {
-    if (key.starts_with(kRemovedUserPrefix)) users.push_back(key.substr(kRemovedUserPrefix.size()));
-  }
-  return users;
+  if (has_complete_marks(image)) return marked_users(image);
+  std::set<std::string> users = users_with_permissions(image, {});
+  std::erase_if(users, [&](const std::string& user) { return has_credential(image, user); });
+  users.insert_range(marked_users(image));
+  return {users.begin(), users.end()};
+}
+
+std::optional<MetadataRecord> removal_mark(const MetadataImage& image, const std::string& user) {
+  if (user.empty() || user.size() > kRemovedUserBytesMax || has_credential(image, user)) return std::nullopt;
+  return removal_mark_record(user, "");
 }
 
 void note_user_removed(const MetadataImage& image, const std::string& user, std::vector<MetadataRecord>& records) {
@@ -50,8 +79,22 @@ void note_user_added(const MetadataImage& image, const std::string& user, std::v
   if (removal_marks(image).contains(removal_key(user))) records.push_back(removal_mark_record(user, std::nullopt));
 }
 
+void note_acls_added(const MetadataImage& image, const std::vector<Acl>& acls, std::vector<MetadataRecord>& records) {
+  const auto is_in_advance = [&](const Acl& acl) {
+    const std::string user = permitted_user(acl);
+    return !user.empty() && !has_credential(image, user);
+  };
+  if (has_complete_marks(image) || std::ranges::none_of(acls, is_in_advance)) return;
+  const std::vector<std::string> removed = removed_users(image);
+  if (removed.size() > kMarksPerChangeMax) return;
+  for (const std::string& user : removed) {
+    if (std::optional<MetadataRecord> mark = removal_mark(image, user)) records.push_back(std::move(*mark));
+  }
+  records.push_back(removal_mark_record("", ""));
+}
+
 void note_acls_removed(const MetadataImage& image, const std::set<Uuid>& acls, std::vector<MetadataRecord>& records) {
-  const std::vector<std::string> marked = removed_users(image);
+  const std::vector<std::string> marked = marked_users(image);
   if (marked.empty() || acls.empty()) return;
   const std::set<std::string> remaining = users_with_permissions(image, acls);
   for (const std::string& user : marked) {

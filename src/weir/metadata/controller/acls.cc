@@ -67,6 +67,7 @@ Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& cont
   Decision<protocol::CreateAclsResponse> decision;
   std::set<Acl> known;
   for (const auto& [id, acl] : context.image.acls) known.insert(acl);
+  std::vector<Acl> added;
   for (const AclCreation& creation : request.creations) {
     auto& result = decision.response.results.emplace_back();
     result.error_message.reset();
@@ -76,8 +77,10 @@ Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& cont
       protocol::AccessControlEntryRecord record{.id = context.random.uuid()};
       set_acl_fields(record, acl);
       decision.records.emplace_back(std::move(record));
+      added.push_back(std::move(acl));
     }
   }
+  note_acls_added(context.image, added, decision.records);
   return decision;
 }
 

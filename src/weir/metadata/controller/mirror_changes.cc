@@ -12,6 +12,7 @@
 #include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/removed_users.h"
 #include "weir/protocol/weir/tier_state.h"
 
 namespace weir::metadata {
@@ -303,8 +304,19 @@ class MirrorEditor {
   Result<void> sync_acls(bool adopts) {
     adopt_acls();
     const std::map<Uuid, Acl> own = acls_of_mirror(image(), change_.mirror_id);
+    std::set<Uuid> removed;
     for (const Uuid id : change_.removed_acls) {
-      if ((!adopts && !own.contains(id)) || !image().acls.contains(id)) continue;
+      if ((adopts || own.contains(id)) && image().acls.contains(id)) removed.insert(id);
+    }
+    std::vector<MetadataRecord> marks;
+    note_acls_removed(image(), removed, marks);
+    for (const std::string& user : change_.removed_users) {
+      if (std::optional<MetadataRecord> mark = removal_mark(image(), user)) marks.push_back(std::move(*mark));
+    }
+    for (MetadataRecord& mark : marks) draft_.add(std::move(mark));
+    for (const MirroredUser& user : change_.users)
+      set_state(user.key(), user.is_needed() ? std::optional(user.encode()) : std::nullopt);
+    for (const Uuid id : removed) {
       draft_.add(protocol::RemoveAccessControlEntryRecord{.id = id});
       set_state(key_of(kMirrorAclPrefix, id), std::nullopt);
     }
@@ -322,7 +334,8 @@ class MirrorEditor {
       if (result.error_code != ErrorCode::kNone) return fail(result.error_code, result.error_message.value_or(""));
     }
     for (MetadataRecord& record : decision.records) {
-      set_state(key_of(kMirrorAclPrefix, record.as<protocol::AccessControlEntryRecord>()->id), change_.mirror_id.text());
+      if (const auto* const acl = record.as<protocol::AccessControlEntryRecord>())
+        set_state(key_of(kMirrorAclPrefix, acl->id), change_.mirror_id.text());
       draft_.add(std::move(record));
     }
     return {};

@@ -1,6 +1,7 @@
 // Compares the source's ACLs with the local ones.
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <tuple>
 
 #include <fmt/core.h>
@@ -11,7 +12,9 @@
 #include "weir/metadata/acl_host.h"
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/removed_users.h"
 #include "weir/mirror/sync/plan.h"
+#include "weir/mirror/sync/user_plan.h"
 
 namespace weir::mirror {
 namespace {
@@ -63,6 +66,34 @@ std::string_view acl_exclusion(const client::AclBinding& acl, const NameFilter& 
   if (acl.resource_type == kTopicAcl && !topics.matches(acl.resource)) return "the topic does not match --topics";
   if (acl.resource_type == kGroupAcl && !groups.matches(acl.resource)) return "the group does not match --groups";
   return {};
+}
+
+// Those of `absent`, the principals without a local user, whose permissions must not pass to a new user.
+std::vector<std::string> unmarked_removed_users(const metadata::MetadataImage& image, const std::set<client::AclBinding>& acls,
+                                                std::set<std::string> absent, const client::UserDirectory& source_users,
+                                                const UserPlan& users) {
+  const std::vector<std::string> marked = metadata::removed_users(image);
+  std::vector<std::string> names;
+  for (const client::AclBinding& acl : acls) {
+    if (acl.permission != metadata::kAclAllow || !has_principal_type(acl, auth::kUser) || absent.erase(acl.principal) == 0)
+      continue;
+    std::string name = auth::Principal::parse(acl.principal).name;
+    const bool is_removed = users.removed.contains(name) || source_users.may_have_removed(name);
+    if (is_removed && !std::ranges::binary_search(marked, name) && metadata::removal_mark(image, name))
+      names.push_back(std::move(name));
+  }
+  return names;
+}
+
+void add_user_changes(const MirrorDefinition& mirror, const UserPlan& users, SyncPlan& plan) {
+  for (const auto& some : users.changed | std::views::chunk(kAclsPerChangeMax))
+    plan.changes.emplace_back(change_of(mirror, metadata::MirrorChange::Kind::kSyncAcls)).users.assign_range(some);
+  for (const std::string& name : users.stale) {
+    plan.findings.skipped.push_back({"user", auth::Principal{.name = name}.text(),
+                                     "the source has removed the user for whom the local one was created, so that one gets no "
+                                     "permissions; run weir user remove here, and weir user add if the name has a new user",
+                                     true});
+  }
 }
 
 // Tells from the mirror that the source had of this cluster which local ACLs the source has received.
@@ -122,10 +153,11 @@ FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const Mirr
 }
 
 SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
-                   const std::vector<client::AclBinding>& source) {
+                   const std::vector<client::AclBinding>& source, const client::UserDirectory& source_users) {
   const NameFilter topics(mirror.topics);
   const NameFilter groups(mirror.groups);
   SyncPlan plan;
+  const UserPlan pairs = plan_users(image, mirror, source_users);
   std::set<client::AclBinding> wanted;
   std::set<std::string> users;
   std::set<std::tuple<std::string, std::string_view, bool>> excluded;
@@ -141,6 +173,9 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
       excluded.emplace(fmt::format("{} on {}", acl.principal, acl.resource), reason, exclusion.empty());
       continue;
     }
+    const bool is_stale =
+        has_principal_type(acl, auth::kUser) && pairs.stale.contains(auth::Principal::parse(acl.principal).name);
+    if (is_stale && acl.permission == metadata::kAclAllow) continue;
     wanted.insert(acl);
     if (has_principal_type(acl, auth::kRole) || has_principal_type(acl, auth::kGroup)) continue;
     if (acl.principal != "User:*" && acl.principal != "User:ANONYMOUS") users.insert(acl.principal);
@@ -178,6 +213,10 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
     return plan.changes.back();
   };
   // Restrictions come first, in case several changes are needed.
+  if (!only_restricts) {
+    for (std::string& user : unmarked_removed_users(image, wanted, users, source_users, pairs))
+      next().removed_users.push_back(std::move(user));
+  }
   for (const int8_t added : {metadata::kAclDeny, metadata::kAclAllow}) {
     for (const client::AclBinding& acl : missing) {
       if (acl.permission != added) continue;
@@ -188,6 +227,14 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
       if (acl.permission_type != added && !wanted.contains(binding_of(acl))) next().removed_acls.push_back(id);
     }
   }
+  add_user_changes(mirror, pairs, plan);
+  return plan;
+}
+
+SyncPlan plan_user_entries(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                           const client::UserDirectory& source_users) {
+  SyncPlan plan;
+  add_user_changes(mirror, plan_users(image, mirror, source_users), plan);
   return plan;
 }
 

@@ -5,6 +5,7 @@
 
 #include "weir/admin/mirrors.h"
 #include "weir/client/admin_acls.h"
+#include "weir/client/admin_users.h"
 #include "weir/metadata/mirror_change.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/mirror/name_filter.h"
@@ -61,7 +62,10 @@ FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const Mirr
                                 const std::vector<admin::MirrorStatus>& source_mirrors);
 
 // A failback without copies_acls gets only the revocations and the denials.
+// It also stores the users, as plan_user_entries() does for a mirror that copies no ACLs.
 SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
-                   const std::vector<client::AclBinding>& source);
+                   const std::vector<client::AclBinding>& source, const client::UserDirectory& source_users = {});
+SyncPlan plan_user_entries(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                           const client::UserDirectory& source_users);
 
 }  // namespace weir::mirror

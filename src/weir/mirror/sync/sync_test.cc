@@ -3,7 +3,9 @@
 #include "weir/metadata/controller/configs.h"
 #include "weir/metadata/controller/controller_fixture_test.h"
 #include "weir/metadata/controller/mirror_changes.h"
+#include "weir/metadata/controller/request_decisions.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/removed_users.h"
 #include "weir/mirror/sync/plan.h"
 #include "weir/mirror/sync/recovery_plan.h"
 
@@ -215,6 +217,84 @@ TEST_F(MirrorSync, adopts_equal_acls_with_sql) {
   apply(plan_acls(*local.image, mirror, {}));
   ASSERT_EQ(local.image->acls.size(), 1U);
   EXPECT_TRUE(local.image->acls.contains(Uuid{5, 6}));
+}
+
+// Fails if a new user of the standby would inherit the permissions that a removed user has left on the source.
+TEST_F(MirrorSync, marks_the_removed_users_of_the_source) {
+  const std::vector<client::AclBinding> source = {{2, "t", 3, "User:a", "*", 3, 3}, {2, "t", 3, "User:b", "*", 3, 3}};
+  const client::UserDirectory weir{.users = {}, .has_details = true, .removed = {"b"}};
+  const client::UserDirectory kafka{.users = {{.name = "b", .mechanisms = {}}}};
+  for (const auto& [users, removed] : {std::pair(weir, "b"), std::pair(kafka, "a")}) {
+    apply(plan_acls(*local.image, mirror, source, users));
+    EXPECT_EQ(metadata::removed_users(*local.image), std::vector<std::string>{removed});
+    EXPECT_TRUE(plan_acls(*local.image, mirror, source, users).changes.empty());
+    apply(plan_acls(*local.image, mirror, {}, users));
+    EXPECT_TRUE(metadata::removed_users(*local.image).empty());
+  }
+}
+
+class MirrorUsers : public MirrorSync {
+ protected:
+  void add_local_user(Uuid id) {
+    protocol::UserScramCredentialRecord record;
+    record.name = "a";
+    record.mechanism = 1;
+    record.weir_user = id;
+    local.apply({record});
+  }
+  void remove_local_user() { local.apply({protocol::RemoveUserScramCredentialRecord{.name = "a", .mechanism = 1}}); }
+  // Returns whether the local user has the permission of the source's.
+  bool follows(Uuid source_id, std::vector<MirroredUser> known_to_source = {}) {
+    const client::UserDirectory users{
+        .users = {{.name = "a", .mechanisms = {}, .id = source_id}}, .has_details = true, .mirrored = std::move(known_to_source)};
+    const std::vector<client::AclBinding> acls = {{2, "t", 3, "User:a", "*", 3, 3}};
+    apply(plan_acls(*local.image, mirror, acls, users));
+    EXPECT_TRUE(plan_acls(*local.image, mirror, acls, users).changes.empty());
+    return local.image->acls.size() == 1;
+  }
+};
+
+// Fails if the password of a user that the source has removed gets the permissions of the next user of that name.
+TEST_F(MirrorUsers, a_stale_user_gets_no_permissions_until_it_is_replaced) {
+  add_local_user({9, 1});
+  EXPECT_TRUE(follows({8, 1}));
+  EXPECT_FALSE(follows({8, 2}));
+  EXPECT_FALSE(follows({8, 2}));
+  remove_local_user();
+  EXPECT_TRUE(follows({8, 2}));
+  EXPECT_TRUE(metadata::removed_users(*local.image).empty());
+  add_local_user({9, 2});
+  EXPECT_TRUE(follows({8, 2}));
+}
+
+TEST_F(MirrorUsers, a_failback_notices_a_user_that_the_standby_has_replaced) {
+  add_local_user({9, 1});
+  const MirroredUser at_promotion{"primary", "a", {9, 1}, {8, 1}};
+  EXPECT_TRUE(follows({8, 1}, {at_promotion}));
+  EXPECT_FALSE(follows({8, 2}, {at_promotion}));
+  remove_local_user();
+  add_local_user({9, 2});
+  EXPECT_TRUE(follows({8, 2}, {at_promotion}));
+}
+
+// Fails if the next local user inherits the ACLs, which the mirror copies again.
+TEST_F(MirrorUsers, a_user_that_only_the_standby_has_removed_is_marked) {
+  add_local_user({9, 1});
+  EXPECT_TRUE(follows({8, 1}));
+  remove_local_user();
+  EXPECT_TRUE(follows({8, 1}));
+  EXPECT_EQ(metadata::removed_users(*local.image), std::vector<std::string>{"a"});
+}
+
+// Fails if the ACLs that an earlier release has left for a name count as created in advance.
+TEST_F(MirrorSync, earlier_acls_without_a_user_count_as_those_of_a_removed_one) {
+  local.apply({protocol::AccessControlEntryRecord{{5, 5}, 2, "t", 3, "User:old", "*", 3, 3},
+               protocol::AccessControlEntryRecord{{5, 6}, 2, "t", 3, "User:*", "*", 3, 3}});
+  EXPECT_EQ(metadata::removed_users(*local.image), std::vector<std::string>{"old"});
+  protocol::CreateAclsRequest request;
+  request.creations.push_back({2, "t", 3, "User:new", "*", 3, 3});
+  ASSERT_EQ(local.run(metadata::create_acls, request).results.at(0).error_code, ErrorCode::kNone);
+  EXPECT_EQ(metadata::removed_users(*local.image), std::vector<std::string>{"old"});
 }
 
 // Fails if a user gets a permission without the denial that restricts it on the source.

@@ -10,6 +10,7 @@
 #include "weir/mirror/reserved_ids.h"
 #include "weir/mirror/source_brokers.h"
 #include "weir/mirror/sync/recovery_plan.h"
+#include "weir/mirror/sync/source_reader.h"
 #include "weir/runtime/stop_forwarder.h"
 
 namespace weir::mirror {
@@ -20,6 +21,14 @@ constexpr Duration kFirstRoundTimeout = 10s;
 constexpr Duration kSchemaPollInterval = 1s;
 constexpr Duration kDeletionConfirmedAfter = 4s;       // a broker of the source may not know a new topic yet
 constexpr Duration kDeniedRecoveriesInterval = 10min;  // the source logs each denial
+
+// A source before Kafka 2.7 cannot list its users.
+Task<Result<client::UserDirectory>> read_source_users(client::Cluster* source, runtime::StopToken stop) {
+  Result<client::UserDirectory> users = co_await client::describe_users(*source, false, request_patience(*source, stop));
+  if (users) co_return users;
+  if (users.error().code() == ErrorCode::kUnsupportedVersion) co_return client::UserDirectory();
+  co_return fail(users.error().code(), "cannot read the users of the source: " + failure_text(users.error()));
+}
 
 }  // namespace
 
@@ -214,7 +223,13 @@ Task<Result<void>> Synchronizer::sync_recoveries(const MirrorDefinition& mirror,
 
 Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runtime::StopToken stop) {
   if (!mirror.copies_acls && !(mirror.is_failback && destination_.has_authorizer)) {
-    acl_findings_ = {};
+    client::UserDirectory owners;
+    if (mirror.copies_sql) {
+      WEIR_CO_TRY(owners, co_await read_source_users(&source_->cluster(), stop));
+    }
+    SyncPlan plan = plan_user_entries(*image(), mirror, owners);
+    acl_findings_ = std::move(plan.findings);
+    for (metadata::MirrorChange& change : plan.changes) WEIR_CO_CHECK(co_await destination_.apply(std::move(change), stop));
     co_return Result<void>();
   }
   const auto acls =
@@ -230,7 +245,9 @@ Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runti
                                   : "ACLs are not updated, because the source user lacks the permission Describe on the cluster"};
     co_return Result<void>();
   }
-  SyncPlan plan = plan_acls(*image(), mirror, *acls);
+  // After the ACLs, so that it has the users for whom they were created.
+  WEIR_CO_TRY(const client::UserDirectory users, co_await read_source_users(&source_->cluster(), stop));
+  SyncPlan plan = plan_acls(*image(), mirror, *acls, users);
   acl_findings_ = std::move(plan.findings);
   if (!destination_.has_authorizer)
     acl_findings_.warnings.emplace_back("the copied ACLs have no effect until this cluster sets authorizer.class.name");

@@ -7,7 +7,8 @@
 
 namespace weir {
 
-// Followed by the user's name, it is a cluster-wide broker option with an empty value.
+// Followed by the user's name, it is a cluster-wide broker option with an empty value. Without a name, it says that the marks are
+// complete.
 inline constexpr std::string_view kRemovedUserPrefix = "weir.removed.user.";
 // A longer name gets no mark, because the names of options are limited.
 inline constexpr size_t kRemovedUserBytesMax = 32'000;

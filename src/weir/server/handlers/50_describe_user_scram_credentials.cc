@@ -1,9 +1,11 @@
 // DescribeUserScramCredentials 0: lists users with their mechanisms and iteration counts.
 // - A null or empty list means all users.
 // - RESOURCE_NOT_FOUND for a user without credentials; DUPLICATE_RESOURCE for a user listed twice.
-// - weir_details adds the IDs of the users, and the removed users. weir_keys adds the stored keys, and is audited.
+// - weir_details adds the IDs of the users, and the removed and the mirrored users. weir_keys adds the stored keys, and is
+// audited.
 #include <map>
 
+#include "weir/metadata/mirrored_users.h"
 #include "weir/metadata/removed_users.h"
 #include "weir/protocol/describe_user_scram_credentials.h"
 #include "weir/server/audit/changes.h"
@@ -46,7 +48,11 @@ Task<DescribeUserScramCredentialsResponse> describe_user_scram_credentials(
   DescribeUserScramCredentialsResponse response;
   response.error_message.reset();
   response.weir_has_details = request.weir_details;
-  if (request.weir_details) response.weir_removed_users = metadata::removed_users(context.image());
+  if (request.weir_details) {
+    response.weir_removed_users = metadata::removed_users(context.image());
+    for (const MirroredUser& user : metadata::mirrored_users(context.image()))
+      response.weir_mirrored_users.push_back(user.encode());
+  }
   if (request.weir_keys && context.services().audit.is_enabled())
     audit::AuditEntries(context, "DescribeUserScramCredentials").add("users", "stored keys read", ErrorCode::kNone);
   std::map<std::string, int> wanted;
