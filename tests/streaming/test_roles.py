@@ -1,6 +1,7 @@
 """The SQL statements for roles and privileges, and the objects that a role owns."""
 
 import subprocess
+import urllib.request
 import unittest
 
 from compat import identity
@@ -89,6 +90,41 @@ class RoleTest(NodeTest):
         }.items():
             self.assert_rejected(message, None, statement)
         self.assertEqual(self.node.query("SHOW GRANTS", "SHOW ROLES"), before)
+
+    def test_a_grant_covers_only_what_it_names(self):
+        """Fails if a privilege also opens a topic, a relation or an earlier definition of the same name."""
+        admin = self.node.query
+        admin(
+            "CREATE TABLE cards (id int, card text) WITH (topic = 'payments')",
+            "INSERT INTO cards VALUES (1, '4111')",
+            "CREATE MATERIALIZED VIEW payments AS SELECT count(*) FROM cards",
+            "CREATE FUNCTION orders(n int) RETURNS int RETURN n",
+        )
+        self.assert_rejected('also apply to the topic "payments"', None, "GRANT SELECT ON payments TO bob")
+        for other in ("cards", "topics.payments"):
+            self.assert_rejected('also apply to the materialized view "payments"', None, f"GRANT SELECT ON {other} TO bob")
+        self.assert_rejected('also apply to the table "orders"', None, "GRANT EXECUTE ON FUNCTION orders(int) TO bob")
+        self.assertEqual(self.query_as("bob", "SHOW GRANTS"), [])
+        admin("GRANT SELECT ON payments, topics.payments TO alice")
+
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT {} AS card FROM cards"
+        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "ALTER MATERIALIZED VIEW shown PAUSE")
+        admin(view.format("id::text"))
+        self.assert_rejected("rows of its previous definition", None, "GRANT SELECT ON shown TO bob")
+        admin("ALTER MATERIALIZED VIEW shown RESUME", "GRANT SELECT ON shown TO bob")
+        self.assertEqual(self.query_as("bob", "SELECT card FROM shown"), ["1"])
+
+    def test_a_new_password_is_a_new_user(self):
+        """Fails if a user with a password runs the objects of the identity provider's user who had that name."""
+        self.node.query("GRANT finance TO USER carol")
+        self.query_as("carol", "CREATE MATERIALIZED VIEW billing.hers AS SELECT amount FROM orders")
+        self.node.command("user", "add", "carol")
+        self.eventually(lambda: self.is_paused("billing.hers"))
+        request = urllib.request.Request(self.node.url + "/views", headers={"Authorization": "Basic YWxpY2U6c2VjcmV0"})  # alice
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=WAIT_SECONDS) as response:
+            self.assertIn("OWNER TO", response.read().decode())
+        self.node.query("REASSIGN OWNED BY carol TO carol")
+        self.eventually(lambda: self.is_paused("billing.hers"), False)
 
     def test_ownership(self):
         """Fails if an object depends on the login of its author, or runs on after its owner has lost the role."""

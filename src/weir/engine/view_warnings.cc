@@ -220,6 +220,8 @@ std::optional<Warning> job_warning(const WarningSubject& subject, bool shows_det
     return retry_warning(subject, since_ms, "is retrying after an error" + (shows_details ? ": " + reason_text(*failure) : ""));
   Warning warning = stop_warning(subject, subject.is_paused, failure_text(*failure, subject, shows_details));
   if (!subject.is_paused) warning.cause.key = failure->describe();
+  if (subject.is_paused && failure->code() == ErrorCode::kTopicAuthorizationFailed)
+    warning.remedy = "Restore the permissions of its owner, or give it another one with ALTER ... OWNER TO. It then continues.";
   return warning;
 }
 

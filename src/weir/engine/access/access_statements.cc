@@ -16,6 +16,8 @@ namespace {
 constexpr Duration kAclRequestTimeMax = 30s;
 constexpr Duration kAclArrivalTimeMax = 5s;
 constexpr Duration kAclArrivalPoll = 2ms;
+constexpr Duration kReplacementTimeMax = 30s;
+constexpr Duration kReplacementPoll = 50ms;
 
 }  // namespace
 
@@ -89,6 +91,23 @@ Task<Result<auth::Principal>> AccessStatements::principal_of(const sql::Grantee*
   co_return principal;
 }
 
+Task<Result<void>> AccessStatements::wait_for_replacements(Names views) {
+  runtime::Executor& executor = context_.env.executor;
+  const MonoTime deadline = executor.now() + kReplacementTimeMax;
+  for (const std::string& name : views) {
+    for (const ObjectEntry* entry = store_.objects().entry(name); entry != nullptr && entry->previous;
+         entry = store_.objects().entry(name)) {
+      if (entry->pause || executor.now() >= deadline) {
+        co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                                   fmt::format("view \"{}\" still serves the rows of its previous definition", name),
+                                   "Resume it if it is paused, wait with REFRESH MATERIALIZED VIEW, and repeat the statement."));
+      }
+      WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kReplacementPoll, context_.stop.token()));
+    }
+  }
+  co_return Result<void>();
+}
+
 Task<Result<void>> AccessStatements::apply(const GrantPlan* plan) {
   if (plan->added.empty() && plan->removed.empty()) co_return Result<void>();
   const std::optional<uint64_t> before = context_.options.authorizer->version();
@@ -147,12 +166,13 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
   }
   const bool grants_privileges = grants && change.target != sql::AccessChange::Target::kRoles;
   Names topics;
-  if (grants_privileges && change.target != sql::AccessChange::Target::kObjects) {
+  if (grants_privileges) {
     WEIR_CO_TRY(const std::vector<client::TopicPtr> all,
                 co_await context_.cluster.all_topics(context_.patience(kAclRequestTimeMax)));
     for (const client::TopicPtr& topic : all) topics.insert(topic->name);
   }
   WEIR_CO_TRY(GrantPlan plan, plan_access_change(change, grantees, acls, store_.objects().catalog, topics));
+  WEIR_CO_CHECK(co_await wait_for_replacements(relations_opened_by(plan, store_.objects().catalog)));
   WEIR_CO_CHECK(co_await apply(&plan));
   result.warnings = std::move(plan.warnings);
   result.notices.append_range(plan.notices);

@@ -115,6 +115,12 @@ std::string first_quoted_names(const Names& names) {
   return text;
 }
 
+Error namesake_error(std::string_view kind, const std::string& name, std::string_view prefix) {
+  return query_error(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("the privileges would also apply to the {} \"{}\", because ACLs refer to names", kind, name),
+                     fmt::format("Rename or remove one of the two, or grant the privileges on {}{} too.", prefix, name));
+}
+
 class GrantPlanner {
  public:
   GrantPlanner(const sql::AccessChange& change, const Acls& acls, const sql::Catalog& catalog)
@@ -183,6 +189,25 @@ class GrantPlanner {
     append_warning(plan_.notices, fmt::format("a reader of view \"{}\" also needs SELECT on what it reads; a reader of a "
                                               "materialized view does not",
                                               name));
+  }
+
+  // An ACL applies to the relation, the functions and the topic of its name alike.
+  Result<void> check_namesakes(const Names& topics) const {
+    const auto is_named = [&](const std::string& name) { return std::ranges::contains(change_.names, name); };
+    for (const AclBinding& acl : plan_.added) {
+      const std::string& name = acl.resource;
+      const bool means_topic =
+          is_named(std::string(sql::kTopicsSchema) + name) || std::ranges::any_of(change_.names, [&](const std::string& named) {
+            const sql::ObjectPtr object = catalog_.find(named);
+            return object != nullptr && object->topic == name;
+          });
+      const sql::ObjectPtr object = catalog_.find(name);
+      if (object != nullptr && object->kind != sql::ObjectKind::kSchema && !is_named(name) &&
+          !(means_topic && object->topic == name))
+        return fail(namesake_error(name_of(object->kind), name, ""));
+      if (!means_topic && topics.contains(name)) return fail(namesake_error("topic", name, sql::kTopicsSchema));
+    }
+    return {};
   }
 
   GrantPlan take() {
@@ -298,7 +323,25 @@ Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std:
     else
       planner.explain_schema(name, topics);
   }
+  if (change.target == AccessTarget::kObjects) WEIR_CHECK(planner.check_namesakes(topics));
   return planner.take();
+}
+
+Names relations_opened_by(const GrantPlan& plan, const sql::Catalog& catalog) {
+  Names opened;
+  const auto open = [&](this const auto& self, const std::string& name) -> void {
+    const sql::ObjectPtr object = catalog.find(name);
+    if (object != nullptr && opened.insert(name).second) std::ranges::for_each(object->reads, self);
+  };
+  for (const AclBinding& acl : plan.added) {
+    if (acl.resource_type != kAclTopic || acl.operation != kAclRead) continue;
+    if (acl.pattern_type == kAclLiteral) {
+      open(acl.resource);
+      continue;
+    }
+    for (const sql::ObjectPtr& object : catalog.objects_in(acl.resource.substr(0, acl.resource.size() - 1))) open(object->name);
+  }
+  return opened;
 }
 
 std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const sql::Catalog& catalog) {

@@ -23,11 +23,15 @@ struct GrantPlan {
 
 bool has_role(const Acls& acls, const std::string& role);
 
-// `grantees` are those of `change`, as principals. `topics` are those of the cluster, if the statement grants on a schema.
+// `grantees` are those of `change`, as principals. `topics` are those of the cluster, if the statement grants privileges.
 //
-// Errors: 42704 and 42710 for a role that is missing or exists; 42809 for a grantee of the wrong kind.
+// Errors: 42704 and 42710 for a role that is missing or exists; 42809 for a grantee of the wrong kind; 55000 if the
+// privileges would also apply to a topic or an object that the statement does not name.
 Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std::vector<auth::Principal>& grantees,
                                      const Acls& acls, const sql::Catalog& catalog, const Names& topics);
+
+// The relations that the plan makes readable, and those from which they are computed.
+Names relations_opened_by(const GrantPlan& plan, const sql::Catalog& catalog);
 
 // The privileges that were granted on single relations, and are still enough to use them.
 std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const sql::Catalog& catalog);

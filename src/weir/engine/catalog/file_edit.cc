@@ -28,6 +28,7 @@ void reassign_owned(const OldOwner& old_owner, const Owner& new_owner, ObjectsFi
   const bool has_orphans = std::ranges::any_of(
       file.objects, [&](const ObjectEntry& entry) { return entry.owner == old_owner.name && !is_of_current_user(entry); });
   for (ObjectEntry* const entry : all_versions(file)) {
+    if (old_owner.only_id && entry->user != *old_owner.only_id) continue;
     if (entry->owner == old_owner.name && !(has_orphans && is_of_current_user(*entry))) set_owner(*entry, new_owner);
   }
 }

@@ -8,8 +8,6 @@ auth::Caller caller_of(const Owner& owner) { return {.principal = auth::Principa
 
 auth::Principal role_principal(std::string role) { return {.type = std::string(auth::kRole), .name = std::move(role)}; }
 
-bool is_same_user(Uuid stored, std::optional<Uuid> current) {
-  return current && (current->is_zero() || stored == *current || stored == auth::kExternalUserId);
-}
+bool is_same_user(Uuid stored, std::optional<Uuid> current) { return current && (current->is_zero() || stored == *current); }
 
 }  // namespace weir::engine

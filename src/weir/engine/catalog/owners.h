@@ -18,7 +18,8 @@ struct Owner {
 };
 struct OldOwner {
   std::string name;
-  std::optional<Uuid> current_id;  // the ID of the current user of that name, if any
+  std::optional<Uuid> current_id;    // the ID of the current user of that name, if any
+  std::optional<Uuid> only_id = {};  // if set, only the objects of this user are meant
 };
 struct NewOwner {
   Owner owner;
@@ -33,7 +34,8 @@ struct Owners {
 auth::Caller caller_of(const Owner& owner);
 auth::Principal role_principal(std::string role);
 
-// Whether the user ID stored with an object matches the ID of the current user of the same name.
+// Whether the user ID stored with an object matches the ID of the current user of the same name. A user with a password is
+// not the user of an identity provider that had the name before.
 bool is_same_user(Uuid stored, std::optional<Uuid> current);
 
 }  // namespace weir::engine

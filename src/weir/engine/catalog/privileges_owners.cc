@@ -5,13 +5,42 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/client/admin_users.h"
 #include "weir/engine/catalog/privileges.h"
+#include "weir/engine/query_error.h"
 #include "weir/sql/binder/statement/statements.h"
 
 namespace weir::engine {
 namespace {
 
 // A role has no ID and no address.
+constexpr Duration kUserLookupTimeMax = 30s;
+
+// A standby takes over a user's objects with REASSIGN OWNED BY name TO name. That must not revive those of an earlier user of the
+// name, whom the primary had removed.
+Task<Result<void>> limit_to_mirrored_user(EngineContext* context, const ObjectStore* store, OldOwner* owner) {
+  const auto is_orphan = [&](const ObjectEntry& entry) {
+    return entry.owner == owner->name && !is_same_user(entry.user, owner->current_id);
+  };
+  if (!owner->current_id || std::ranges::none_of(store->objects().file.objects, is_orphan)) co_return Result<void>();
+  WEIR_CO_TRY(const client::UserDirectory users,
+              co_await client::describe_users(context->cluster, false, context->patience(kUserLookupTimeMax)));
+  const std::string name = auth::Principal::parse(owner->name).name;
+  const std::vector<ObjectEntry>& entries = store->objects().file.objects;
+  bool is_mirrored = false;
+  for (const MirroredUser& user : users.mirrored) {
+    if (user.name != name || (!user.local_id.is_zero() && user.local_id != *owner->current_id)) continue;
+    is_mirrored = true;
+    const auto is_its_own = [&](const ObjectEntry& entry) { return is_orphan(entry) && entry.user == user.source_id; };
+    if (!user.is_stale && std::ranges::any_of(entries, is_its_own)) owner->only_id = user.source_id;
+  }
+  const auto orphan = std::ranges::find_if(entries, is_orphan);
+  if (!is_mirrored || owner->only_id || orphan == entries.end()) co_return Result<void>();
+  co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                             fmt::format("\"{}\" belongs to another user named \"{}\" than the current one", orphan->name, name),
+                             "Drop such objects, or transfer each with ALTER ... OWNER TO."));
+}
+
 Owner role_as_owner(const std::string& role) { return {role_principal(role).text(), "", auth::kExternalUserId}; }
 
 // Only jobs, endpoints, connectors and late topics use their owners' permissions.
@@ -108,6 +137,8 @@ Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, 
     const auth::Principal old_user{.name = name};
     OldOwner old_owner{.name = name.empty() ? user.name : old_user.text(), .current_id = user.user};
     if (!name.empty()) old_owner.current_id = co_await context_.options.authorizer->user_id(old_user);
+    if (name == change->to || (is_to_caller && old_owner.name == user.name))
+      WEIR_CO_CHECK(co_await limit_to_mirrored_user(&context_, &store_, &old_owner));
     found.old_owners.push_back(std::move(old_owner));
   }
   if (is_to_caller) co_return found;
