@@ -1,8 +1,8 @@
 """The SQL statements for roles and privileges, and the objects that a role owns."""
 
 import subprocess
-import urllib.request
 import unittest
+import urllib.request
 
 from compat import identity
 from support.node import NodeTest, temporary_directory
