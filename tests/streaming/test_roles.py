@@ -109,7 +109,8 @@ class RoleTest(NodeTest):
 
         view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT {} AS card FROM cards"
         admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "ALTER MATERIALIZED VIEW shown PAUSE")
-        admin(view.format("id::text"))
+        admin("CREATE ROLE readers", "GRANT SELECT ON shown TO readers", view.format("id::text"))
+        self.assert_rejected("rows of its previous definition", None, "GRANT readers TO bob")
         self.assert_rejected("rows of its previous definition", None, "GRANT SELECT ON shown TO bob")
         admin("ALTER MATERIALIZED VIEW shown RESUME", "GRANT SELECT ON shown TO bob")
         self.assertEqual(self.query_as("bob", "SELECT card FROM shown"), ["1"])

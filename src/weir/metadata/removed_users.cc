@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 #include "weir/auth/principal.h"
 #include "weir/metadata/acl_filter.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/protocol/weir/removed_users.h"
 
 namespace weir::metadata {
@@ -57,7 +59,10 @@ std::set<std::string> users_with_permissions(const MetadataImage& image, const s
 
 std::vector<std::string> removed_users(const MetadataImage& image) {
   if (has_complete_marks(image)) return marked_users(image);
-  std::set<std::string> users = users_with_permissions(image, {});
+  std::set<Uuid> copied;  // a mirror marks the removed users of its source
+  for (const MirrorDefinition& mirror : all_mirrors(image))
+    copied.insert_range(acls_of_mirror(image, mirror.id) | std::views::keys);
+  std::set<std::string> users = users_with_permissions(image, copied);
   std::erase_if(users, [&](const std::string& user) { return has_credential(image, user); });
   users.insert_range(marked_users(image));
   return {users.begin(), users.end()};

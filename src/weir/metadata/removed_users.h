@@ -2,7 +2,8 @@
 //
 // Invariants:
 // - A user has a mark from the deletion of its last credential until it gets another, or its last allow ACL is deleted.
-// - Until the marks are complete, every name with allow ACLs and no credential counts as removed: an earlier release or Apache
+// - Until the marks are complete, every name with allow ACLs that no mirror has copied and no credential counts as removed: an
+// earlier release or Apache
 //   Kafka may have removed it. The first ACL that is created in advance completes them.
 #pragma once
 

@@ -79,7 +79,8 @@ Task<Result<void>> write_truncation_backup(ClientContext& context, backup::Backu
     WEIR_CO_CHECK(co_await add_registry_to_backup(context, &saved));
     WEIR_CO_CHECK(co_await backup::run_backup(context, saved));
   }
-  WEIR_CO_CHECK(co_await context.env.disk.create_directories(saved.dir));
+  if (const Result<void> created = co_await context.env.disk.create_directories(saved.dir); !created)
+    co_return fail(created.error().code(), created.error().message() + "\nchoose another directory with --backup-dir");
   if (sql_definitions.empty()) co_return Result<void>();
   const std::string path = saved.dir + "/objects.sql";
   const Result<runtime::DirEntry> earlier = co_await context.env.disk.stat(path);

@@ -172,7 +172,7 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
     for (const client::TopicPtr& topic : all) topics.insert(topic->name);
   }
   WEIR_CO_TRY(GrantPlan plan, plan_access_change(change, grantees, acls, store_.objects().catalog, topics));
-  WEIR_CO_CHECK(co_await wait_for_replacements(relations_opened_by(plan, store_.objects().catalog)));
+  WEIR_CO_CHECK(co_await wait_for_replacements(relations_opened_by(plan, acls, store_.objects().catalog)));
   WEIR_CO_CHECK(co_await apply(&plan));
   result.warnings = std::move(plan.warnings);
   result.notices.append_range(plan.notices);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <ranges>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -327,14 +328,19 @@ Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std:
   return planner.take();
 }
 
-Names relations_opened_by(const GrantPlan& plan, const sql::Catalog& catalog) {
+Names relations_opened_by(const GrantPlan& plan, const Acls& acls, const sql::Catalog& catalog) {
   Names opened;
   const auto open = [&](this const auto& self, const std::string& name) -> void {
     const sql::ObjectPtr object = catalog.find(name);
     if (object != nullptr && opened.insert(name).second) std::ranges::for_each(object->reads, self);
   };
-  for (const AclBinding& acl : plan.added) {
-    if (acl.resource_type != kAclTopic || acl.operation != kAclRead) continue;
+  Names joined;  // the roles that get a member
+  for (const AclBinding& acl : plan.added) joined.insert(role_principal(role_of_acl(acl)).text());
+  Acls gained = plan.added;
+  gained.insert_range(acls | std::views::filter([&](const AclBinding& acl) { return joined.contains(acl.principal); }));
+  for (const AclBinding& acl : gained) {
+    if (acl.resource_type != kAclTopic || acl.permission != kAclAllow) continue;
+    if (acl.operation != kAclRead && acl.operation != kAclAll) continue;
     if (acl.pattern_type == kAclLiteral) {
       open(acl.resource);
       continue;

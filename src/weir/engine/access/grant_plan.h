@@ -31,7 +31,7 @@ Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std:
                                      const Acls& acls, const sql::Catalog& catalog, const Names& topics);
 
 // The relations that the plan makes readable, and those from which they are computed.
-Names relations_opened_by(const GrantPlan& plan, const sql::Catalog& catalog);
+Names relations_opened_by(const GrantPlan& plan, const Acls& acls, const sql::Catalog& catalog);
 
 // The privileges that were granted on single relations, and are still enough to use them.
 std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const sql::Catalog& catalog);

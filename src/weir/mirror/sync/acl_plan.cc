@@ -89,10 +89,11 @@ void add_user_changes(const MirrorDefinition& mirror, const UserPlan& users, Syn
   for (const auto& some : users.changed | std::views::chunk(kAclsPerChangeMax))
     plan.changes.emplace_back(change_of(mirror, metadata::MirrorChange::Kind::kSyncAcls)).users.assign_range(some);
   for (const std::string& name : users.stale) {
-    plan.findings.skipped.push_back({"user", auth::Principal{.name = name}.text(),
-                                     "the source has removed the user for whom the local one was created, so that one gets no "
-                                     "permissions; run weir user remove here, and weir user add if the name has a new user",
-                                     true});
+    plan.findings.skipped.push_back(
+        {"user", auth::Principal{.name = name}.text(),
+         "the local user may not be the source's, because the name has had another user on only one cluster, so "
+         "its permissions are not copied; run weir user remove here, and weir user add for the source's user",
+         true});
   }
 }
 
@@ -120,7 +121,8 @@ class FormerMirror {
 
 FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
                                 const std::vector<client::AclBinding>& source,
-                                const std::vector<admin::MirrorStatus>& source_mirrors) {
+                                const std::vector<admin::MirrorStatus>& source_mirrors,
+                                const client::UserDirectory& source_users) {
   const MirrorDefinition* latest = nullptr;
   for (const admin::MirrorStatus& one : source_mirrors) {
     if (one.definition.source_cluster_id != image.cluster_id) continue;
@@ -131,12 +133,17 @@ FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const Mirr
   const NameFilter topics(mirror.topics);
   const NameFilter groups(mirror.groups);
   const std::set<client::AclBinding> present(source.begin(), source.end());
+  std::set<std::string> withheld;  // the principals whose permissions the source has not copied
+  for (const MirroredUser& user : source_users.mirrored) {
+    if (user.is_stale && user.source_cluster_id == image.cluster_id) withheld.insert(auth::Principal{.name = user.name}.text());
+  }
   FailbackAcls plan;
   std::vector<Uuid> common;
   std::set<std::string> doubtful;
   for (const auto& [id, acl] : image.acls) {
     const client::AclBinding local = binding_of(acl);
     if (acl.permission_type != metadata::kAclAllow || !acl_exclusion(local, topics, groups).empty()) continue;
+    if (withheld.contains(local.principal)) continue;
     if (present.contains(local)) {
       common.push_back(id);
     } else if (former && former->has_excluded(local)) {

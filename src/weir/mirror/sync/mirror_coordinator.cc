@@ -37,7 +37,8 @@ Task<Result<FailbackAcls>> compare_acls(client::Cluster& source, MirrorDefinitio
                                         runtime::StopToken stop) {
   WEIR_CO_TRY(const auto acls, co_await client::describe_acls(source, client::AclFilter(), request_patience(source, stop)));
   WEIR_CO_TRY(const auto mirrors, co_await admin::describe_mirrors(source, "", request_patience(source, stop)));
-  co_return plan_failback_acls(*image, mirror, acls, mirrors);
+  WEIR_CO_TRY(const auto users, co_await read_source_users(source, stop));
+  co_return plan_failback_acls(*image, mirror, acls, mirrors, users);
 }
 
 // Returns the local ACLs that a failback adopts. Errors: kPolicyViolation if a revoked permission could remain.

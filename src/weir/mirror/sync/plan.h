@@ -59,7 +59,8 @@ struct FailbackAcls {
 };
 FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
                                 const std::vector<client::AclBinding>& source,
-                                const std::vector<admin::MirrorStatus>& source_mirrors);
+                                const std::vector<admin::MirrorStatus>& source_mirrors,
+                                const client::UserDirectory& source_users = {});
 
 // A failback without copies_acls gets only the revocations and the denials.
 // It also stores the users, as plan_user_entries() does for a mirror that copies no ACLs.

@@ -153,4 +153,11 @@ Task<Result<void>> check_source_brokers(client::Cluster& source, metadata::Image
   co_return has_reached ? Result<void>() : outcome;
 }
 
+Task<Result<client::UserDirectory>> read_source_users(client::Cluster& source, runtime::StopToken stop) {
+  Result<client::UserDirectory> users = co_await client::describe_users(source, false, request_patience(source, stop));
+  if (users) co_return users;
+  if (users.error().code() == ErrorCode::kUnsupportedVersion) co_return client::UserDirectory();
+  co_return fail(users.error().code(), "cannot read the users of the source: " + failure_text(users.error()));
+}
+
 }  // namespace weir::mirror

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "weir/client/admin.h"
+#include "weir/client/admin_users.h"
 #include "weir/mirror/source.h"
 #include "weir/mirror/sync/plan.h"
 #include "weir/mirror/sync/promotion.h"
@@ -24,5 +25,8 @@ Task<PartitionOffsets> read_source_ends(client::Cluster& source, const std::vect
 // For a new mirror. Fails if the source is this cluster, if a broker rejects the login or is not allowed, or if none is reachable
 // at its advertised address.
 Task<Result<void>> check_source_brokers(client::Cluster& source, metadata::ImageRef image, runtime::StopToken stop);
+
+// Empty for a source before Kafka 2.7, which cannot list its users.
+runtime::Task<Result<client::UserDirectory>> read_source_users(client::Cluster& source, runtime::StopToken stop);
 
 }  // namespace weir::mirror

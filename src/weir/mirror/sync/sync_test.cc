@@ -269,12 +269,44 @@ TEST_F(MirrorUsers, a_stale_user_gets_no_permissions_until_it_is_replaced) {
 
 TEST_F(MirrorUsers, a_failback_notices_a_user_that_the_standby_has_replaced) {
   add_local_user({9, 1});
-  const MirroredUser at_promotion{"primary", "a", {9, 1}, {8, 1}};
-  EXPECT_TRUE(follows({8, 1}, {at_promotion}));
+  const MirroredUser at_promotion{local.image->cluster_id, "a", {9, 1}, {8, 1}};
   EXPECT_FALSE(follows({8, 2}, {at_promotion}));
   remove_local_user();
   add_local_user({9, 2});
   EXPECT_TRUE(follows({8, 2}, {at_promotion}));
+}
+
+// Fails if a user that was created after the last copy gets the permissions that the standby has of its predecessor.
+TEST_F(MirrorUsers, a_failback_notices_a_user_that_the_primary_has_replaced) {
+  add_local_user({9, 2});
+  EXPECT_FALSE(follows({8, 1}, {{local.image->cluster_id, "a", {9, 1}, {8, 1}}}));
+}
+
+TEST_F(MirrorUsers, a_failback_accepts_a_user_that_was_created_after_the_promotion) {
+  add_local_user({9, 1});
+  EXPECT_TRUE(follows({8, 1}, {{local.image->cluster_id, "a", {9, 1}, {}}}));
+}
+
+// Fails if it is deleted as revoked, although the standby has only withheld it from an earlier user.
+TEST_F(MirrorUsers, a_failback_keeps_a_permission_that_was_withheld) {
+  local.apply({protocol::AccessControlEntryRecord{{5, 5}, 2, "t", 3, "User:a", "*", 3, 3}});
+  const client::UserDirectory users{.users = {}, .mirrored = {{local.image->cluster_id, "a", {9, 2}, {8, 1}, true}}};
+  EXPECT_EQ(plan_failback_acls(*local.image, mirror, {}, {}).doubtful.size(), 1U);
+  const FailbackAcls plan = plan_failback_acls(*local.image, mirror, {}, {}, users);
+  EXPECT_TRUE(plan.adopted.empty() && plan.doubtful.empty());
+}
+
+// Fails if changes between two rounds, as during a pause, count as the same user's.
+TEST_F(MirrorUsers, both_users_must_be_replaced_between_two_rounds) {
+  EXPECT_TRUE(follows({8, 1}));
+  add_local_user({9, 1});
+  EXPECT_FALSE(follows({8, 2}));
+  add_local_user({9, 2});
+  EXPECT_TRUE(follows({8, 2}));
+  add_local_user({9, 3});
+  EXPECT_TRUE(follows({8, 3}));
+  add_local_user({9, 4});
+  EXPECT_FALSE(follows({8, 3}));
 }
 
 // Fails if the next local user inherits the ACLs, which the mirror copies again.

@@ -22,14 +22,6 @@ constexpr Duration kSchemaPollInterval = 1s;
 constexpr Duration kDeletionConfirmedAfter = 4s;       // a broker of the source may not know a new topic yet
 constexpr Duration kDeniedRecoveriesInterval = 10min;  // the source logs each denial
 
-// A source before Kafka 2.7 cannot list its users.
-Task<Result<client::UserDirectory>> read_source_users(client::Cluster* source, runtime::StopToken stop) {
-  Result<client::UserDirectory> users = co_await client::describe_users(*source, false, request_patience(*source, stop));
-  if (users) co_return users;
-  if (users.error().code() == ErrorCode::kUnsupportedVersion) co_return client::UserDirectory();
-  co_return fail(users.error().code(), "cannot read the users of the source: " + failure_text(users.error()));
-}
-
 }  // namespace
 
 Synchronizer::Synchronizer(const Destination& destination, SourceFactory& sources, MirrorDefinition mirror)
@@ -225,7 +217,7 @@ Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runti
   if (!mirror.copies_acls && !(mirror.is_failback && destination_.has_authorizer)) {
     client::UserDirectory owners;
     if (mirror.copies_sql) {
-      WEIR_CO_TRY(owners, co_await read_source_users(&source_->cluster(), stop));
+      WEIR_CO_TRY(owners, co_await read_source_users(source_->cluster(), stop));
     }
     SyncPlan plan = plan_user_entries(*image(), mirror, owners);
     acl_findings_ = std::move(plan.findings);
@@ -246,7 +238,7 @@ Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runti
     co_return Result<void>();
   }
   // After the ACLs, so that it has the users for whom they were created.
-  WEIR_CO_TRY(const client::UserDirectory users, co_await read_source_users(&source_->cluster(), stop));
+  WEIR_CO_TRY(const client::UserDirectory users, co_await read_source_users(source_->cluster(), stop));
   SyncPlan plan = plan_acls(*image(), mirror, *acls, users);
   acl_findings_ = std::move(plan.findings);
   if (!destination_.has_authorizer)

@@ -25,12 +25,24 @@ std::map<std::string, UserHistory> user_histories(const metadata::MetadataImage&
     if (stored.source_cluster_id == mirror.source_cluster_id) users[stored.name].stored = stored;
   }
   for (MirroredUser theirs : source.mirrored) {
-    UserHistory& user = users[theirs.name];
+    if (theirs.source_cluster_id != image.cluster_id) continue;
     std::swap(theirs.source_id, theirs.local_id);
-    if (!theirs.source_id.is_zero() && !theirs.local_id.is_zero() && theirs.local_id == user.local_id)
-      user.of_failover = std::move(theirs);
+    users[theirs.name].of_failover = theirs;
   }
   return users;
+}
+
+bool has_other_source_user(const MirroredUser& before, const UserHistory& now) {
+  return !before.source_id.is_zero() && before.source_id != now.source_id;
+}
+
+bool is_stale_user(const MirroredUser& before, const UserHistory& now) {
+  const bool differed = before.is_stale || has_other_source_user(before, now);
+  if (now.local_id.is_zero()) return false;
+  // A new local user may have been created for the source's previous one.
+  if (before.local_id.is_zero()) return has_other_source_user(before, now) && !now.source_id.is_zero();
+  // Replacing the local user settles a difference, and otherwise makes one.
+  return before.local_id == now.local_id ? differed : !differed;
 }
 
 }  // namespace
@@ -40,12 +52,12 @@ UserPlan plan_users(const metadata::MetadataImage& image, const MirrorDefinition
   if (!source.has_details) return plan;
   for (const auto& [name, user] : user_histories(image, mirror, source)) {
     if (name.size() > kMirroredUserBytesMax) continue;
-    MirroredUser next{mirror.source_cluster_id, name, user.source_id, user.local_id};
-    const std::optional<MirroredUser>& before = user.of_failover ? user.of_failover : user.stored;
-    if (before && !before->local_id.is_zero()) {
-      const bool has_same_source = !before->is_stale && before->source_id == user.source_id;
-      next.is_stale = before->local_id == user.local_id && !has_same_source;
-      if (user.local_id.is_zero() && has_same_source) plan.removed.insert(name);
+    MirroredUser next{mirror.source_cluster_id, name, user.source_id, user.local_id, /*is_stale=*/false, mirror.id};
+    const bool is_own = user.stored && user.stored->mirror_id == mirror.id;
+    if (const std::optional<MirroredUser>& before = is_own || !user.of_failover ? user.stored : user.of_failover) {
+      next.is_stale = is_stale_user(*before, user);
+      const bool is_removed_here = !before->local_id.is_zero() && user.local_id.is_zero();
+      if (is_removed_here && !before->is_stale && !has_other_source_user(*before, user)) plan.removed.insert(name);
     }
     if (next.is_stale) plan.stale.insert(name);
     if (user.stored ? next != *user.stored : next.is_needed()) plan.changed.push_back(std::move(next));

@@ -21,7 +21,8 @@ struct MirroredUser {
   // Zero if the cluster has no user of that name.
   Uuid source_id = {};
   Uuid local_id = {};
-  bool is_stale = false;  // the source has removed the user for whom the local one was created
+  bool is_stale = false;  // they may be different people, because the name has had another user on only one of the clusters
+  Uuid mirror_id = {};    // of the mirror that has stored the entry
 
   bool is_needed() const { return is_stale || !source_id.is_zero(); }
   std::string key() const;
@@ -36,6 +37,7 @@ void visit_fields(auto& field, MirroredUser& user) {
   field("source", user.source_id);
   field("local", user.local_id);
   field("stale", user.is_stale);
+  field("mirror", user.mirror_id);
 }
 
 }  // namespace weir

@@ -118,10 +118,12 @@ Result<std::string> canonical_path(const std::string& path) {
 
 Result<std::string> canonical_path_without_foreign_links(const std::string& path) {
   constexpr int kLinksMax = 40;  // as in Linux
-  WEIR_CHECK(canonical_path(path));
+  WEIR_TRY(std::string canonical, canonical_path(path));
   int links_left = kLinksMax;
-  WEIR_TRY(const std::filesystem::path resolved, follow_own_links("/", path, links_left));
-  return resolved.string();
+  WEIR_TRY(const std::filesystem::path checked, follow_own_links("/", path, links_left));
+  WEIR_TRY(const std::filesystem::path returned, follow_own_links("/", canonical, links_left));
+  if (checked != returned) return fail(ErrorCode::kUnavailable, fmt::format("a link in \"{}\" has just changed", path));
+  return canonical;
 }
 
 Result<std::vector<std::string>> names_in_directory(const std::string& path) {
