@@ -57,6 +57,23 @@ class UsersTest(MirrorTest):
         self.assertNotIn("payroll", primary.command("acl", "list", "bob"))
         self.assertIn("payroll", primary.command("acl", "list", "ann"))
 
+    def test_users_that_the_former_primary_has_removed(self):
+        """Fails if their passwords get permissions on the standby when it mirrors the primary again."""
+        primary, standby = self.primary, self.standby
+        self.a.create_topic("payroll")
+        for name in ("ann", "bob"):
+            add_user(primary, name, "old", "--write", "payroll")
+            add_user(standby, name, "old")
+        self.create_mirror(self.a, self.b, "--acls").promote()
+        for name in ("ann", "bob"):
+            primary.command("user", "remove", name)
+        add_user(primary, "ann", "new", "--write", "other")
+        self.create_mirror(self.b, self.a, "--acls", "--truncate", name="back").promote()
+        self.assertIn("other", primary.command("acl", "list", "ann"))
+        again = self.create_mirror(self.a, self.b, "--acls", "--truncate", name="again")
+        again.wait_for_text("User:ann", "User:bob", "may not be the source's")
+        wait(lambda: [topic for topic in ("payroll", "other") if topic in standby.command("acl", "list")], [])
+
     def test_objects_of_a_removed_user(self):
         """Fails if the step that gives a standby's users their objects also revives those of an earlier user of the name."""
         primary, standby = self.primary, self.standby

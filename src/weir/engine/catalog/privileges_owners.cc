@@ -32,7 +32,7 @@ Task<Result<void>> limit_to_mirrored_user(EngineContext* context, const ObjectSt
     if (user.name != name) continue;
     is_mirrored = true;
     const auto is_its_own = [&](const ObjectEntry& entry) { return is_orphan(entry) && entry.user == user.source_id; };
-    const bool is_other_user = user.is_stale && user.local_id == *owner->current_id;
+    const bool is_other_user = user.is_stale() && user.local_id == *owner->current_id;
     if (!is_other_user && std::ranges::any_of(entries, is_its_own)) owner->only_id = user.source_id;
   }
   const auto orphan = std::ranges::find_if(entries, is_orphan);

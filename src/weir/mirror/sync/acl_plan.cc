@@ -88,7 +88,7 @@ std::vector<std::string> unmarked_removed_users(const metadata::MetadataImage& i
 void add_user_changes(const MirrorDefinition& mirror, const UserPlan& users, SyncPlan& plan) {
   for (const auto& some : users.changed | std::views::chunk(kAclsPerChangeMax))
     plan.changes.emplace_back(change_of(mirror, metadata::MirrorChange::Kind::kSyncAcls)).users.assign_range(some);
-  for (const std::string& name : users.stale) {
+  for (const std::string& name : users.stale | std::views::keys) {
     plan.findings.skipped.push_back(
         {"user", auth::Principal{.name = name}.text(),
          "the local user may not be the source's, because the name has had another user on only one cluster, so "
@@ -133,9 +133,9 @@ FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const Mirr
   const NameFilter topics(mirror.topics);
   const NameFilter groups(mirror.groups);
   const std::set<client::AclBinding> present(source.begin(), source.end());
-  std::set<std::string> withheld;  // the principals whose permissions the source has not copied
-  for (const MirroredUser& user : source_users.mirrored) {
-    if (user.is_stale && user.source_cluster_id == image.cluster_id) withheld.insert(auth::Principal{.name = user.name}.text());
+  std::set<std::string> newer;  // the principals whose users the source has never had, so it cannot have revoked anything
+  for (const auto& [name, side] : plan_users(image, mirror, source_users).stale) {
+    if (side == ReplacedOn::kLocal) newer.insert(auth::Principal{.name = name}.text());
   }
   FailbackAcls plan;
   std::vector<Uuid> common;
@@ -143,7 +143,7 @@ FailbackAcls plan_failback_acls(const metadata::MetadataImage& image, const Mirr
   for (const auto& [id, acl] : image.acls) {
     const client::AclBinding local = binding_of(acl);
     if (acl.permission_type != metadata::kAclAllow || !acl_exclusion(local, topics, groups).empty()) continue;
-    if (withheld.contains(local.principal)) continue;
+    if (newer.contains(local.principal)) continue;
     if (present.contains(local)) {
       common.push_back(id);
     } else if (former && former->has_excluded(local)) {

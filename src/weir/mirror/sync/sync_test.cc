@@ -287,13 +287,27 @@ TEST_F(MirrorUsers, a_failback_accepts_a_user_that_was_created_after_the_promoti
   EXPECT_TRUE(follows({8, 1}, {{local.image->cluster_id, "a", {9, 1}, {}}}));
 }
 
-// Fails if it is deleted as revoked, although the standby has only withheld it from an earlier user.
-TEST_F(MirrorUsers, a_failback_keeps_a_permission_that_was_withheld) {
+// Fails if it is deleted as revoked, although the standby has never had that user, or kept although the standby has removed it.
+TEST_F(MirrorUsers, a_failback_keeps_only_the_permissions_of_a_newer_user) {
+  add_local_user({9, 2});
   local.apply({protocol::AccessControlEntryRecord{{5, 5}, 2, "t", 3, "User:a", "*", 3, 3}});
-  const client::UserDirectory users{.users = {}, .mirrored = {{local.image->cluster_id, "a", {9, 2}, {8, 1}, true}}};
-  EXPECT_EQ(plan_failback_acls(*local.image, mirror, {}, {}).doubtful.size(), 1U);
-  const FailbackAcls plan = plan_failback_acls(*local.image, mirror, {}, {}, users);
-  EXPECT_TRUE(plan.adopted.empty() && plan.doubtful.empty());
+  const auto is_kept = [&](Uuid known_id, ReplacedOn seen_by_source) {
+    const client::UserDirectory users{.users = {{.name = "a", .mechanisms = {}, .id = {8, 1}}},
+                                      .has_details = true,
+                                      .mirrored = {{local.image->cluster_id, "a", known_id, {8, 1}, seen_by_source}}};
+    return plan_failback_acls(*local.image, mirror, {}, {}, users).doubtful.empty();
+  };
+  EXPECT_TRUE(is_kept({9, 2}, ReplacedOn::kSource));
+  EXPECT_TRUE(is_kept({9, 1}, ReplacedOn::kNeither));
+  EXPECT_FALSE(is_kept({9, 2}, ReplacedOn::kLocal));
+  EXPECT_FALSE(is_kept({9, 2}, ReplacedOn::kNeither));
+}
+
+TEST_F(MirrorUsers, the_acls_that_a_removed_user_has_left_are_withheld) {
+  add_local_user({9, 1});
+  apply(
+      plan_acls(*local.image, mirror, {{2, "t", 3, "User:a", "*", 3, 3}}, {.users = {}, .has_details = true, .removed = {"a"}}));
+  EXPECT_EQ(local.image->acls.size(), 0U);
 }
 
 // Fails if changes between two rounds, as during a pause, count as the same user's.

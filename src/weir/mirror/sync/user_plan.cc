@@ -1,5 +1,6 @@
 #include "weir/mirror/sync/user_plan.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
@@ -27,6 +28,8 @@ std::map<std::string, UserHistory> user_histories(const metadata::MetadataImage&
   for (MirroredUser theirs : source.mirrored) {
     if (theirs.source_cluster_id != image.cluster_id) continue;
     std::swap(theirs.source_id, theirs.local_id);
+    if (theirs.is_stale())
+      theirs.replaced_on = theirs.replaced_on == ReplacedOn::kSource ? ReplacedOn::kLocal : ReplacedOn::kSource;
     users[theirs.name].of_failover = theirs;
   }
   return users;
@@ -36,13 +39,15 @@ bool has_other_source_user(const MirroredUser& before, const UserHistory& now) {
   return !before.source_id.is_zero() && before.source_id != now.source_id;
 }
 
-bool is_stale_user(const MirroredUser& before, const UserHistory& now) {
-  const bool differed = before.is_stale || has_other_source_user(before, now);
-  if (now.local_id.is_zero()) return false;
+ReplacedOn replacement_since(const MirroredUser& before, const UserHistory& now) {
+  using enum ReplacedOn;
+  if (now.local_id.is_zero()) return kNeither;
+  const bool has_other_source = has_other_source_user(before, now);
   // A new local user may have been created for the source's previous one.
-  if (before.local_id.is_zero()) return has_other_source_user(before, now) && !now.source_id.is_zero();
+  if (before.local_id.is_zero()) return has_other_source && !now.source_id.is_zero() ? kSource : kNeither;
+  if (before.local_id == now.local_id) return has_other_source ? kSource : before.replaced_on;
   // Replacing the local user settles a difference, and otherwise makes one.
-  return before.local_id == now.local_id ? differed : !differed;
+  return has_other_source || before.is_stale() ? kNeither : kLocal;
 }
 
 }  // namespace
@@ -52,14 +57,15 @@ UserPlan plan_users(const metadata::MetadataImage& image, const MirrorDefinition
   if (!source.has_details) return plan;
   for (const auto& [name, user] : user_histories(image, mirror, source)) {
     if (name.size() > kMirroredUserBytesMax) continue;
-    MirroredUser next{mirror.source_cluster_id, name, user.source_id, user.local_id, /*is_stale=*/false, mirror.id};
+    MirroredUser next{mirror.source_cluster_id, name, user.source_id, user.local_id, ReplacedOn::kNeither, mirror.id};
     const bool is_own = user.stored && user.stored->mirror_id == mirror.id;
     if (const std::optional<MirroredUser>& before = is_own || !user.of_failover ? user.stored : user.of_failover) {
-      next.is_stale = is_stale_user(*before, user);
+      next.replaced_on = replacement_since(*before, user);
       const bool is_removed_here = !before->local_id.is_zero() && user.local_id.is_zero();
-      if (is_removed_here && !before->is_stale && !has_other_source_user(*before, user)) plan.removed.insert(name);
+      if (is_removed_here && !before->is_stale() && !has_other_source_user(*before, user)) plan.removed.insert(name);
     }
-    if (next.is_stale) plan.stale.insert(name);
+    if (!user.local_id.is_zero() && std::ranges::contains(source.removed, name)) next.replaced_on = ReplacedOn::kSource;
+    if (next.is_stale()) plan.stale.emplace(name, next.replaced_on);
     if (user.stored ? next != *user.stored : next.is_needed()) plan.changed.push_back(std::move(next));
   }
   return plan;

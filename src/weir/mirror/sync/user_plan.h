@@ -1,6 +1,7 @@
 // Compares the source's users with the local ones, which an administrator has created under the same names. Pure.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -13,8 +14,8 @@ namespace weir::mirror {
 
 struct UserPlan {
   std::vector<MirroredUser> changed;  // the entries to store, or to remove if they are not needed
-  std::set<std::string> stale;        // see MirroredUser::is_stale
-  std::set<std::string> removed;      // here, while the source still has the user for whom they were created
+  std::map<std::string, ReplacedOn> stale;
+  std::set<std::string> removed;  // here, while the source still has the user for whom they were created
 };
 
 // Empty if the source does not tell the IDs of its users.

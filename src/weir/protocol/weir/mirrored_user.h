@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -15,16 +16,21 @@ inline constexpr std::string_view kMirroredUserPrefix = "weir.mirror.state.user.
 // A longer name gets no entry.
 inline constexpr size_t kMirroredUserBytesMax = 1'000;
 
+// The only cluster that has removed its user of a name, and may have added another.
+enum class ReplacedOn : uint8_t { kNeither, kSource, kLocal };
+
 struct MirroredUser {
   std::string source_cluster_id;
   std::string name;
   // Zero if the cluster has no user of that name.
   Uuid source_id = {};
   Uuid local_id = {};
-  bool is_stale = false;  // they may be different people, because the name has had another user on only one of the clusters
-  Uuid mirror_id = {};    // of the mirror that has stored the entry
+  ReplacedOn replaced_on = ReplacedOn::kNeither;
+  Uuid mirror_id = {};  // of the mirror that has stored the entry
 
-  bool is_needed() const { return is_stale || !source_id.is_zero(); }
+  // Whether the two may be different people.
+  bool is_stale() const { return replaced_on != ReplacedOn::kNeither; }
+  bool is_needed() const { return is_stale() || !source_id.is_zero(); }
   std::string key() const;
   std::string encode() const;
   static MirroredUser decode(std::string_view text);
@@ -36,7 +42,7 @@ void visit_fields(auto& field, MirroredUser& user) {
   field("name", user.name);
   field("source", user.source_id);
   field("local", user.local_id);
-  field("stale", user.is_stale);
+  field("replaced", user.replaced_on);
   field("mirror", user.mirror_id);
 }
 
