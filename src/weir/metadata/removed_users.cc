@@ -70,6 +70,7 @@ std::vector<std::string> removed_users(const MetadataImage& image) {
 
 std::optional<MetadataRecord> removal_mark(const MetadataImage& image, const std::string& user) {
   if (user.empty() || user.size() > kRemovedUserBytesMax || has_credential(image, user)) return std::nullopt;
+  if (removal_marks(image).contains(removal_key(user))) return std::nullopt;
   return removal_mark_record(user, "");
 }
 

@@ -20,7 +20,7 @@ namespace weir::metadata {
 // The sorted names.
 std::vector<std::string> removed_users(const MetadataImage& image);
 
-// The mark for a user that another cluster has removed. Nullopt if the name has a credential or is too long.
+// The mark for a user that another cluster has removed. Nullopt if the name has a credential or a mark, or is too long.
 std::optional<MetadataRecord> removal_mark(const MetadataImage& image, const std::string& user);
 
 // These append the records that the change needs, if any. `image` is that before the change.

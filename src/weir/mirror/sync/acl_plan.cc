@@ -72,15 +72,13 @@ std::string_view acl_exclusion(const client::AclBinding& acl, const NameFilter& 
 std::vector<std::string> unmarked_removed_users(const metadata::MetadataImage& image, const std::set<client::AclBinding>& acls,
                                                 std::set<std::string> absent, const client::UserDirectory& source_users,
                                                 const UserPlan& users) {
-  const std::vector<std::string> marked = metadata::removed_users(image);
   std::vector<std::string> names;
   for (const client::AclBinding& acl : acls) {
     if (acl.permission != metadata::kAclAllow || !has_principal_type(acl, auth::kUser) || absent.erase(acl.principal) == 0)
       continue;
     std::string name = auth::Principal::parse(acl.principal).name;
     const bool is_removed = users.removed.contains(name) || source_users.may_have_removed(name);
-    if (is_removed && !std::ranges::binary_search(marked, name) && metadata::removal_mark(image, name))
-      names.push_back(std::move(name));
+    if (is_removed && metadata::removal_mark(image, name)) names.push_back(std::move(name));
   }
   return names;
 }

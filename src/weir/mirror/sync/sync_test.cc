@@ -235,7 +235,9 @@ TEST_F(MirrorSync, marks_the_removed_users_of_the_source) {
 
 class MirrorUsers : public MirrorSync {
  protected:
+  // Replaces the previous one.
   void add_local_user(Uuid id) {
+    if (local.image->scram.size() > 0) remove_local_user();
     protocol::UserScramCredentialRecord record;
     record.name = "a";
     record.mechanism = 1;
