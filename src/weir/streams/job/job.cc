@@ -7,7 +7,6 @@
 #include "weir/streams/job/job_inputs.h"
 #include "weir/streams/job/job_state.h"
 #include "weir/streams/source/topic_reader.h"
-#include "weir/streams/state/log_initializer.h"
 #include "weir/streams/view/snapshot_publisher.h"
 
 namespace weir::streams {
@@ -43,13 +42,13 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
       feed(own_readers != nullptr ? *own_readers : *options.readers, sources, source_reads_of(dataflows), watermarks.of_sources(),
            !options.dir.empty()),
       input_control(own_readers != nullptr ? *own_readers : *options.readers, feed, dataflows, options.inputs, options.planted),
-      directory_log(environment, options.dir),
-      state_cluster(cluster),
-      topic_log(options.state_topic.name.empty()
-                    ? nullptr
-                    : std::make_unique<TopicEpochStore>(cluster, options.state_topic, [this] { on_topic_log_change(); })),
-      log(topic_log != nullptr ? static_cast<EpochStore&>(*topic_log) : directory_log),
-      tasks(environment.executor) {
+      directory_log(options.state_topic.name.empty()
+                        ? std::make_unique<DirectoryJobLog>(env, log_options(), options.sync_interval)
+                        : nullptr),
+      topic_log(directory_log == nullptr ? std::make_unique<TopicJobLog>(env, log_options(), cluster, options.state_topic)
+                                         : nullptr),
+      log(topic_log != nullptr ? static_cast<JobLog&>(*topic_log) : *directory_log),
+      schedule(topic_log != nullptr ? StoreSchedule::Place::kTopic : StoreSchedule::Place::kDirectory, options.sync_interval) {
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow)
     std::ranges::copy(dataflows.tables(dataflow), std::back_inserter(tables));
   dataflows.snapshots().set_retention(options.snapshots);
@@ -65,8 +64,16 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
   const JobFollower::Callbacks callbacks{.on_epoch = [this] { on_followed_epoch(); },
                                          .on_change = options.on_published,
                                          .create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }};
-  follower = std::make_unique<JobFollower>(env, dataflows, *topic_log, log_catalog(), callbacks);
+  follower = std::make_unique<JobFollower>(env, dataflows, topic_log->topic_store(), log_catalog(), callbacks);
   if (options.keeps_only_results) follower->keep_only_results();
+}
+
+JobLog::Options Job::State::log_options() {
+  const auto wake = [this] {
+    is_woken = true;
+    interrupt();
+  };
+  return {.dir = options.dir, .budget = options.budget, .on_change = [this] { interrupt(); }, .on_awaited = wake};
 }
 
 LogCatalog Job::State::log_catalog() const {
@@ -91,7 +98,10 @@ void Job::State::enable_spilling() {
 
 Task<Result<void>> Job::State::open(ReusedState reused) {
   enable_spilling();
-  if (options.dir.empty()) co_return Result<void>();
+  if (options.dir.empty()) {
+    phase.advance(JobPhase::kReady);
+    co_return Result<void>();
+  }
   WEIR_CO_TRY(const std::optional<LogProgress> known, co_await reuse_tables(std::move(reused)));
   if (follower != nullptr) {
     if (known) follower->resume(*known);
@@ -100,7 +110,7 @@ Task<Result<void>> Job::State::open(ReusedState reused) {
     WEIR_CO_CHECK(co_await open_directory(known));
   }
   resume_snapshots();
-  is_open = true;
+  phase.advance(follower != nullptr ? JobPhase::kFollowing : JobPhase::kReady);
   co_return Result<void>();
 }
 
@@ -114,10 +124,10 @@ Task<Result<void>> Job::State::open_directory(std::optional<LogProgress> known) 
   }
   if (known) {
     WEIR_CO_TRY(recovered, recovered_from(*known, log_catalog()));
-    WEIR_CO_TRY(recovered, co_await directory_log.reopen(log_catalog(), tables, recovered));
+    WEIR_CO_TRY(recovered, co_await directory_log->files().reopen(log_catalog(), tables, recovered));
   } else {
     const RecoverySpill spill = [this] { return dataflows.spill_recovered_step(); };
-    WEIR_CO_TRY(recovered, co_await directory_log.open(log_catalog(), tables, spill));
+    WEIR_CO_TRY(recovered, co_await directory_log->files().open(log_catalog(), tables, spill));
   }
   if (recovered.epoch > 0) WEIR_CO_CHECK(catch_spill_failure([&] { restore(recovered); }));
   has_unstored_start = feed.needs_start_offsets();
@@ -139,7 +149,7 @@ void Job::State::adopt_epoch(const Recovered& recovered) {
   frontier.positions = durable_positions = known_positions(recovered.positions);
   for (const StoppedDataflow& stopped : recovered.stopped) dataflows.stop(stopped.dataflow, stopped.reason);
   notified_durable_epoch = recovered.epoch;
-  durable_epoch_tracker->advance(recovered.epoch);
+  log.tracker()->advance(recovered.epoch);
 }
 
 void Job::State::on_followed_epoch() {
@@ -150,38 +160,30 @@ void Job::State::on_followed_epoch() {
 }
 
 Task<Result<void>> Job::State::take_over(std::string member, client::Patience patience) {
-  WEIR_ASSERT(follower != nullptr && !is_promoted);
+  WEIR_ASSERT(phase.is(JobPhase::kFollowing));
   WEIR_CO_CHECK(co_await follower->take_over(std::move(member), patience));
   if (follower->has_only_results()) co_return Result<void>();
   const Recovered recovered = follower->recovered();
-  topic_log->resume(follower->catalog(), tables, recovered);
+  topic_log->topic_store().resume(follower->catalog(), tables, recovered);
   if (recovered.epoch > 0) WEIR_CO_CHECK(catch_spill_failure([&] { restore(recovered); }));
-  is_promoted = true;
+  phase.advance(JobPhase::kReady);
   has_unstored_start = feed.needs_start_offsets();
   // A job that is only read must leave the state of the other dataflows in the log.
   if (!has_unstored_start || follower->has_other_dataflows()) co_return Result<void>();
   patience.deadline.when = std::min(patience.deadline.when, now() + kStartOffsetsWait);
   (void)co_await store_start_offsets(patience);
-  if (sync_failure) co_return fail(*sync_failure);
+  if (log.failure()) co_return fail(*log.failure());
   co_return Result<void>();
 }
 
 Task<Result<chain::LogTopic>> Job::State::write_state_to(chain::LogTopic topic, client::Patience patience) {
-  const bool has_all_tables = !is_released && (follower == nullptr || !follower->has_only_results());
+  WEIR_ASSERT(topic_log != nullptr && !phase.is(JobPhase::kRunning));
+  const bool has_all_tables = !is_released && !follower->has_only_results();
   if (!has_all_tables || dataflows.is_abandoned())
     co_return fail(ErrorCode::kInvalidArgument, "the job no longer has its complete state in memory");
-  if (is_promoted) stored_positions = feed.positions();
+  if (!is_following()) stored_positions = feed.positions();
   if (frontier.now == 0) frontier.now = wall_us();
-  co_return co_await initialize_topic(std::move(topic), tables, epoch_header(), std::move(patience));
-}
-
-Task<Result<chain::LogTopic>> Job::State::initialize_topic(chain::LogTopic topic, std::vector<Table*> stored, EpochHeader head,
-                                                           client::Patience patience) {
-  LogInitializer initializer(state_cluster, topic, patience);
-  const Result<chain::LogTopic> written =
-      co_await initializer.initialize_with_tables(log_catalog(), std::move(stored), std::move(head));
-  co_await initializer.close();
-  co_return written;
+  co_return co_await topic_log->initialize_other(std::move(topic), log_catalog(), tables, epoch_header(), std::move(patience));
 }
 
 std::vector<Position> Job::State::known_positions(const std::vector<StoredPosition>& positions) {
@@ -196,39 +198,27 @@ std::vector<Position> Job::State::known_positions(const std::vector<StoredPositi
 Task<Result<void>> Job::State::store_start_offsets(client::Patience patience) {
   WEIR_CO_CHECK(co_await feed.find_start_offsets(patience));
   const Result<void> stored = co_await store_before_first_epoch(patience);
-  disk_error = stored ? std::nullopt : std::optional(stored.error().within("cannot store the start offsets"));
+  log.set_stall(stored ? std::nullopt : std::optional(stored.error().within("cannot store the start offsets")));
   has_unstored_start = !stored;
   co_return stored;
 }
 
 Task<Result<void>> Job::State::store_before_first_epoch(client::Patience patience) {
-  if (sync_failure) co_return fail(*sync_failure);
-  if (has_unwritten_record) WEIR_CO_CHECK(co_await log.write());
+  WEIR_CO_CHECK(co_await log.finish_failed_write());
   ++frontier.epoch;
   frontier.now = wall_us();
   stored_positions = feed.positions();
-  log.prepare(epoch_header());
-  has_unwritten_record = true;
-  WEIR_CO_CHECK(co_await log.write());
-  has_unwritten_record = false;
-  const Result<void> synced = co_await log.sync(patience.deadline, patience.stop);
-  if (!synced && synced.error().code() != ErrorCode::kUnavailable) sync_failure = synced.error();
-  if (synced) durable_epoch_tracker->advance(log.durable_epoch());
-  co_return synced;
+  co_return co_await log.write_durably(epoch_header(), std::move(patience));
 }
 
-std::optional<Error> Job::State::blocking_error() const {
-  if (failure) return failure;
-  const std::optional<Error> stall = topic_log != nullptr ? topic_log->stall() : std::nullopt;
-  return stall ? stall : disk_error;
-}
+std::optional<Error> Job::State::blocking_error() const { return failure ? failure : log.stall(); }
 
 JobStatus Job::State::status(bool reuses_totals) const {
   if (!reuses_totals || totals.turn != env.executor.now() || totals.epoch != frontier.epoch)
     totals = {env.executor.now(), frontier.epoch, dataflows.late_rows(), dataflows.bytes(), dataflows.spilled_bytes()};
   JobStatus status;
   status.frontier = frontier;
-  status.durable_epoch = std::max(log.durable_epoch(), durable_epoch_tracker->durable_epoch());
+  status.durable_epoch = std::max(log.store().durable_epoch(), log.tracker()->durable_epoch());
   status.records = records;
   status.late_rows = totals.late_rows;
   status.tombstones = feed.counts().tombstones;
@@ -278,11 +268,11 @@ DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
 Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<SourceDefinition> sources,
          std::vector<std::unique_ptr<Dataflow>> dataflows, JobOptions options)
     : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(dataflows), std::move(options))) {}
-Job::~Job() { state_->durable_epoch_tracker->close(); }
+Job::~Job() { state_->log.tracker()->close(); }
 
 Task<Result<void>> Job::open(ReusedState reused) { return state_->open(std::move(reused)); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
-const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const { return state_->durable_epoch_tracker; }
+const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const { return state_->log.tracker(); }
 JobStatus Job::status() const { return state_->status(); }
 
 void Job::set_resume_requests(ResumeRequests requests) { state_->resume_requests = std::move(requests); }
@@ -293,8 +283,8 @@ void Job::set_first_offsets(const std::string& topic, Uuid id, const std::vector
 
 std::vector<Position> Job::durable_positions() {
   State& job = *state_;
-  const uint64_t durable = job.log.durable_epoch();
-  const uint64_t stored = job.log.has_prepared() ? job.frontier.epoch : job.log.written_epoch();
+  const uint64_t durable = job.log.store().durable_epoch();
+  const uint64_t stored = job.log.store().has_prepared() ? job.frontier.epoch : job.log.store().written_epoch();
   if (stored <= durable || !job.unsynced_positions) {
     job.unsynced_positions.emplace(stored, State::known_positions(job.stored_positions));
   }
@@ -321,18 +311,20 @@ Task<Result<void>> Job::take_over(std::string member, client::Patience patience)
 
 Task<Result<void>> Job::confirm_ownership(runtime::StopToken stop) {
   if (state_->topic_log == nullptr) co_return Result<void>();
-  co_return co_await state_->topic_log->confirm_ownership(kOwnershipLease, stop);
+  co_return co_await state_->topic_log->topic_store().confirm_ownership(kOwnershipLease, stop);
 }
 
 Task<void> Job::release(client::Patience patience) {
-  if (state_->topic_log != nullptr) co_await state_->topic_log->release(patience);
+  if (state_->topic_log != nullptr) co_await state_->topic_log->topic_store().release(patience);
 }
 
 Task<Result<chain::LogTopic>> Job::write_state_to(chain::LogTopic topic, client::Patience patience) {
   return state_->write_state_to(std::move(topic), std::move(patience));
 }
 
-ReplicaStatus Job::replica_status() const { return state_->topic_log != nullptr ? state_->topic_log->status() : ReplicaStatus(); }
+ReplicaStatus Job::replica_status() const {
+  return state_->topic_log != nullptr ? state_->topic_log->topic_store().status() : ReplicaStatus();
+}
 
 bool Job::has_readers_of(uint64_t level) const { return state_->has_readers_of(level); }
 
@@ -377,7 +369,7 @@ uint64_t Job::read_ahead_bytes() const {
          TopicReader::kQueueBytesMax;
 }
 
-uint64_t Job::buffer_bytes() const { return state_->buffer_bytes(); }
+uint64_t Job::buffer_bytes() const { return state_->feed.buffered_bytes() + state_->log.store().buffered_bytes(); }
 
 Task<Result<void>> Job::store_initial_state() {
   WEIR_ASSERT(state_->records == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
@@ -385,12 +377,11 @@ Task<Result<void>> Job::store_initial_state() {
 }
 
 Task<Result<void>> Job::compact_log(client::Patience patience) {
-  state_->next_compaction_at = {};
+  WEIR_ASSERT(!state_->phase.is(JobPhase::kRunning));
+  state_->schedule.allow_compaction();
   while (state_->update_compaction()) {
     ++state_->frontier.epoch;
-    state_->log.prepare(state_->epoch_header());
-    WEIR_CO_CHECK(co_await state_->log.write());
-    WEIR_CO_CHECK(co_await state_->log.sync(patience.deadline, patience.stop));
+    WEIR_CO_CHECK(co_await state_->log.write_durably(state_->epoch_header(), patience));
   }
   co_return Result<void>();
 }

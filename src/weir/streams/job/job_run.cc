@@ -24,22 +24,10 @@ constexpr size_t kTakenChunksMax = 16;
 // While views catch up, an epoch's limits in bytes and time are extended this many times, so that a changed group or join key is
 // emitted and rewritten less often.
 constexpr size_t kEpochExtensionsMax = 3;
-// With many jobs, those that have only views share this rate of stores, because each store is followed by an fsync.
-constexpr Duration kStoreIntervalPerSubscription = 100ms;
-constexpr Duration kStoreIntervalMax = 10s;
-// With the log in a topic, other nodes read views from it, so the interval is short and independent of the number of jobs.
-constexpr Duration kTopicStoreInterval = 100ms;
-// While a record is being appended, epochs continue for this long. Then the job prepares the next record and waits.
-constexpr Duration kAppendOverlapMax = 1s;
 // The shard encodes the rows of views that are being read, so it lets no more than these accumulate.
 constexpr size_t kShardEncodedRowsMax = 262'144;
-// A busy job with little state would otherwise compact its log after every megabyte.
-constexpr Duration kCompactionIntervalMin = 10s;
-constexpr Duration kDiskRetryDelay = 1s;
 constexpr Duration kResumeAttemptTimeMax = 10s;
 constexpr Duration kBadRecordLogInterval = 60s;
-
-bool is_retriable(const Error& error) { return error.code() == ErrorCode::kNoSpace || error.code() == ErrorCode::kUnavailable; }
 
 void discard_table_changes(const std::vector<Table*>& tables) {
   for (Table* const table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
@@ -54,8 +42,9 @@ size_t pending_bytes_of_job(JobDataflows& dataflows) {
 }  // namespace
 
 Task<Result<void>> Job::State::run(runtime::StopToken stop) {
-  WEIR_ASSERT(!is_released && (follower == nullptr || is_promoted));
-  if (topic_log != nullptr) topic_log->begin_run(stop);
+  WEIR_ASSERT(!is_released);
+  phase.advance(JobPhase::kRunning);
+  log.begin_run(stop);
   // The job of a query is never abandoned: its dataflow ends the work itself.
   dataflows.start(options.dir.empty() ? runtime::StopToken() : stop, !options.dir.empty());
   Result<void> running = co_await wait_for_start_offsets(stop);
@@ -64,10 +53,10 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
     feed.start();
     input_control.start();
   }
-  if (running && !options.dir.empty() && topic_log == nullptr) tasks.spawn(&sync_loop, this);
+  if (running) log.begin_epochs();
   while (running && !stop.stop_requested() && !dataflows.is_abandoned()) {
     notify_durable();
-    count_buffers();
+    log.count_buffers();
     // Waiting here lets all jobs reuse the same coroutine frames for their epochs.
     while (should_wait(stop)) {
       (void)co_await feed.wakeups().wait(env.executor, Deadline::never(), stop);
@@ -80,8 +69,8 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   co_await dataflows.end_loans();
   if (!dataflows.is_abandoned()) dataflows.before_store();
   // The next owner must neither miss rows that readers have seen, nor repeat output that was acknowledged.
-  if (running && !options.dir.empty() && !log.has_prepared() && !dataflows.is_abandoned() && !has_unstored_start &&
-      (has_deferred_store || has_changes()))
+  if (running && !options.dir.empty() && !log.store().has_prepared() && !dataflows.is_abandoned() && !has_unstored_start &&
+      (schedule.has_deferred() || has_changes()))
     running = co_await run_epoch(stop);
   co_await dataflows.end_loans();
   if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
@@ -89,8 +78,9 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   if (dataflows.over_limit()) release_state();
   dataflows.set_idle();
   co_await end();
+  phase.advance(JobPhase::kStopped);
   if (!running) co_return running;
-  if (sync_failure) co_return fail(*sync_failure);
+  if (log.failure()) co_return fail(*log.failure());
   co_return Result<void>();
 }
 
@@ -98,8 +88,8 @@ Task<Result<void>> Job::State::wait_for_start_offsets(runtime::StopToken stop) {
   while (has_unstored_start && !stop.stop_requested()) {
     const Result<void> stored = co_await store_start_offsets({Deadline::never(), stop});
     if (stored) break;
-    if (!feed.needs_start_offsets() && !is_retriable(stored.error())) co_return stored;
-    (void)co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
+    if (!feed.needs_start_offsets() && !is_transient_log_error(stored.error())) co_return stored;
+    (void)co_await sleep_until(env.executor, now() + kJobRetryDelay, stop);
   }
   co_return Result<void>();
 }
@@ -121,7 +111,7 @@ Task<void> Job::State::apply_resume_requests(runtime::StopToken stop) {
       for (const auto& [dataflow, id] : pending) dataflows.progress().issues(dataflow).set_resumed(id);
       break;
     }
-    (void)co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
+    (void)co_await sleep_until(env.executor, now() + kJobRetryDelay, stop);
   }
 }
 
@@ -140,20 +130,16 @@ void Job::State::report_gap(const SourceFeed::PassedGap& gap) {
   }
 }
 
-// Syncs everything that was written, unless a sync has failed: the result of another would be meaningless.
 Task<void> Job::State::end() {
   idle_timer.disarm();
   taken.clear();
   co_await input_control.close();
   feed.close();
   if (own_readers != nullptr) co_await own_readers->close();
-  count_buffers();
-  is_ending = true;
-  sync_wakeups.notify_all();
-  (void)co_await tasks.join();
-  if (topic_log != nullptr) co_await topic_log->end_run();
-  count_buffers();
-  durable_epoch_tracker->close();
+  log.count_buffers();
+  co_await log.end_run();
+  log.count_buffers();
+  log.tracker()->close();
   if (!dataflows.is_abandoned()) notify_durable();
 }
 
@@ -166,16 +152,13 @@ void Job::State::release_state() {
   dataflows.release_state();
 }
 
-void Job::State::count_buffers() { buffers.set_buffer_bytes(log.buffered_bytes()); }
-
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   if (has_current_readers()) dataflows.enable_cuts();
   Result<void> gathered = co_await read_records(stop);
   // The records that were read before the error are still processed.
-  is_last_epoch = !gathered;
-  WEIR_CO_CHECK(co_await end_epoch(stop));
+  WEIR_CO_CHECK(co_await end_epoch(/*is_last=*/!gathered, stop));
   if (epoch_failure) co_return fail(*epoch_failure);
-  if (sync_failure) co_return fail(*sync_failure);
+  if (log.failure()) co_return fail(*log.failure());
   co_return gathered;
 }
 
@@ -183,7 +166,7 @@ Job::State::IdleWait Job::State::idle_wait() const {
   const MonoTime latest = epoch_finished_at + kIdleEpochInterval;
   MonoTime epoch_at{latest.ns - latest.ns % kIdleEpochGrid.count()};
   // A record is prepared only directly after an epoch, when the tables of an outbox are consistent.
-  if (has_deferred_store) epoch_at = std::min(epoch_at, topic_store_due());
+  if (schedule.has_deferred()) epoch_at = std::min(epoch_at, schedule.due(store_demand(), now()));
   if (now() >= epoch_at) return {epoch_at, epoch_at};
   const TimestampUs wall = wall_us();
   const bool is_due = is_woken || input_control.needs_epoch();
@@ -194,7 +177,7 @@ Job::State::IdleWait Job::State::idle_wait() const {
 }
 
 bool Job::State::should_wait(const runtime::StopToken& stop) {
-  if (dataflows.is_abandoned() || stop.stop_requested() || sync_failure) return false;
+  if (dataflows.is_abandoned() || stop.stop_requested() || log.failure()) return false;
   // Empty epochs continue during backpressure, because they store the sink's next batches.
   is_paused = dataflows.check_backpressure();
   input_control.plan();
@@ -205,18 +188,6 @@ bool Job::State::should_wait(const runtime::StopToken& stop) {
   return true;
 }
 
-void Job::State::IdleTimer::set(MonoTime due) {
-  due_ = due;
-  if (is_armed() && armed_for_ <= due) return;
-  armed_for_ = due;
-  job_.env.executor.arm(*this, due);
-}
-
-void Job::State::IdleTimer::on_fire() {
-  if (armed_for_ < due_) return set(due_);
-  job_.interrupt();
-}
-
 void Job::State::prefetch() const {
   prefetch_object(*this);
   prefetch_front(sources);
@@ -224,7 +195,7 @@ void Job::State::prefetch() const {
   prefetch_front(frontier.positions);
   prefetch_front(stored_positions);
   __builtin_prefetch(taken.data());
-  __builtin_prefetch(durable_epoch_tracker.get());
+  log.prefetch();
   dataflows.prefetch();
   feed.prefetch();
 }
@@ -236,7 +207,7 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t bytes_max = kEpochBytesMax;
   size_t extensions = 0;
   MonoTime until = now() + kEpochTimeMax;
-  if (is_paused || sync_failure) co_return Result<void>();
+  if (is_paused || log.failure()) co_return Result<void>();
   while (!dataflows.is_abandoned() && !stop.stop_requested()) {
     if (count >= kEpochRowsMax || (count > 0 && dataflows.is_epoch_full(bytes))) break;
     if (count > 0 && (bytes >= bytes_max || now() >= until)) {
@@ -282,7 +253,7 @@ Task<void> Job::State::process_taken() {
   taken.clear();
 }
 
-Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
+Task<Result<void>> Job::State::end_epoch(bool is_last, runtime::StopToken stop) {
   if (options.planted != PlantedBug::kPositionBeforeState && !taken.empty()) co_await process_taken();
   feed.update();
   std::vector<StoredPosition> positions = feed.positions();
@@ -303,66 +274,39 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   if (options.on_published) options.on_published();
   log_bad_records();
   if (dataflows.has_read_failure()) co_return Result<void>();
-  // An epoch in which only time has passed is not stored.
-  Result<void> stored;
   const bool has_progress = positions != stored_positions || dataflows.has_loans() || has_changes();
-  const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
-  const bool stores = std::exchange(has_stored_part, false) || (!stop.stop_requested() && update_compaction()) ||
-                      (is_awaited && topic_log == nullptr) || ((is_awaited || has_progress) && !can_defer_store(stop));
-  has_deferred_store = topic_log != nullptr && (is_awaited || has_progress) && !stores;
-  if (stores) stored = co_await store(std::move(positions), stop);
-  is_woken = is_woken || log.encoder().is_compacting();
+  std::optional<StoreDemand> demand;
+  if (has_progress || log.is_awaited()) {
+    demand = store_demand();
+    demand->must_not_wait = is_last || stop.stop_requested() || dataflows.needs_store() ||
+                            (options.workers != nullptr && dataflows.changes_of_read_views() >= kShardEncodedRowsMax);
+  }
+  const bool is_compacting = !schedule.has_part() && !stop.stop_requested() && update_compaction();
+  Result<void> stored;
+  if (schedule.end_epoch(demand, is_compacting, now())) stored = co_await store(std::move(positions), stop);
+  is_woken = is_woken || log.store().encoder().is_compacting();
   if (stored) co_await dataflows.spill();
   if (options.planted == PlantedBug::kPositionBeforeState) co_await process_taken();
   co_return stored;
 }
 
 bool Job::State::update_compaction() {
-  if (!log.encoder().is_compacting() && now() >= next_compaction_at && log.encoder().is_oversized()) {
+  if (!log.store().encoder().is_compacting() && schedule.may_compact(now()) && log.store().encoder().is_oversized()) {
     log.begin_compaction();
-    next_compaction_at = now() + kCompactionIntervalMin;
+    schedule.on_compaction(now());
   }
-  return log.encoder().is_compacting();
+  return log.store().encoder().is_compacting();
 }
 
-bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
-  if (is_last_epoch || stop.stop_requested() || dataflows.needs_store()) return false;
-  if (options.workers != nullptr && dataflows.changes_of_read_views() >= kShardEncodedRowsMax) return false;
-  if (topic_log != nullptr) return now() < topic_store_due();
-  if (const std::optional<Duration> interval = extended_store_interval())
-    return log.written_epoch() > 0 && now() < stored_at + *interval;
-  if (now() >= stored_at + options.sync_interval) return false;
-  // Each store of a downstream job forces its upstream jobs to sync.
-  return is_catching_up() || (options.inputs != nullptr && !dataflows.has_unsynced_output());
-}
-
-std::optional<Duration> Job::State::extended_store_interval() const {
-  if (options.readers == nullptr || !dataflows.has_only_views()) return std::nullopt;
-  const Duration share = static_cast<int64_t>(options.readers->subscriptions()) * kStoreIntervalPerSubscription;
-  return share > options.sync_interval ? std::optional(std::min(share, kStoreIntervalMax)) : std::nullopt;
-}
-
-MonoTime Job::State::topic_store_due() const {
-  if (topic_log->is_appending()) return stored_at + kAppendOverlapMax;
-  if (durable_epoch_tracker->requested_epoch() > log.written_epoch() || dataflows.has_unsynced_output()) return now();
-  return stored_at + (is_catching_up() ? options.sync_interval : kTopicStoreInterval);
-}
-
-void Job::State::on_topic_log_change() {
-  sync_failure = topic_log->failure();
-  if (log.durable_epoch() > durable_epoch_tracker->durable_epoch()) durable_epoch_tracker->advance(log.durable_epoch());
-  count_buffers();
-  interrupt();
-}
-
-void Job::State::on_sync_request() {
-  if (durable_epoch_tracker->requested_epoch() > log.written_epoch()) {
-    is_woken = true;
-    interrupt();
-  } else {
-    sync_is_urgent = true;
-    sync_wakeups.notify_all();
-  }
+StoreDemand Job::State::store_demand() const {
+  const bool shares_stores = options.readers != nullptr && dataflows.has_only_views();
+  return {.is_awaited = log.is_awaited(),
+          .has_unsynced_output = dataflows.has_unsynced_output(),
+          .is_catching_up = is_catching_up(),
+          .is_appending = log.is_appending(),
+          .is_first = log.store().written_epoch() == 0,
+          .reads_other_jobs = options.inputs != nullptr,
+          .view_subscriptions = shares_stores ? options.readers->subscriptions() : 0};
 }
 
 // While catching up, large epochs follow each other immediately and change the same rows repeatedly. Every fsync on this disk
@@ -392,77 +336,41 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   if (!options.dir.empty()) changes = co_await dataflows.take_large_changes();
   if (dataflows.has_read_failure()) co_return Result<void>();
   stored_positions = std::move(positions);
-  stored_at = now();
+  schedule.on_stored(now());
   if (options.dir.empty()) {
     discard_table_changes(tables);
     dataflows.on_durable(frontier.epoch);
     co_return Result<void>();
   }
   log.prepare(epoch_header(), changes);
-  count_buffers();
   if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
   WEIR_CO_TRY(const bool is_written, co_await write_prepared(stop));
   if (!is_written) co_return Result<void>();  // the records will be read again
-  sync_is_urgent =
-      sync_is_urgent || dataflows.has_unsynced_output() || durable_epoch_tracker->requested_epoch() > log.durable_epoch();
-  sync_wakeups.notify_all();
+  log.request_sync(dataflows.has_unsynced_output() || log.tracker()->requested_epoch() > log.store().durable_epoch());
   co_return Result<void>();
 }
 
 Task<Result<bool>> Job::State::write_prepared(runtime::StopToken stop) {
-  for (;;) {
-    const Result<void> written = co_await log.write();
-    if (written) break;
-    if (const Table* const table = log.unreadable_table()) dataflows.on_unreadable(*table, written.error());
-    if (!is_retriable(written.error())) co_return fail(written.error());
-    if (!disk_error) env.log.warning("job in {} cannot store its state; retrying: {}", options.dir, written.error().describe());
-    disk_error = written.error().within("waiting for disk space to store the state");
-    const Result<void> slept = co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
-    if (!slept) co_return false;
-  }
-  disk_error.reset();
-  co_return true;
+  const auto on_unreadable = [this](const Table& table, const Error& error) { dataflows.on_unreadable(table, error); };
+  co_return co_await log.write(on_unreadable, std::move(stop));
 }
 
 Task<bool> Job::State::store_part(std::vector<Table*> changed, runtime::StopToken stop) {
-  has_stored_part = true;
+  schedule.on_part_stored();
   if (options.dir.empty()) {
     discard_table_changes(changed);
     co_return true;
   }
   log.prepare_part(changed);
-  count_buffers();
   const Result<bool> written = co_await write_prepared(stop);
-  count_buffers();
+  log.count_buffers();
   if (!written) epoch_failure = written.error();
   co_return written.value_or(false);
 }
 
-Task<void> Job::State::sync_loop(State* self) {
-  MonoTime synced_at = self->now();
-  for (;;) {
-    const bool is_behind = self->log.durable_epoch() < self->log.written_epoch();
-    const MonoTime due = is_behind ? synced_at + self->options.sync_interval : kFarFuture;
-    if (!is_behind && self->is_ending) co_return;
-    if (!self->is_ending && !(is_behind && self->sync_is_urgent) && self->now() < due) {
-      (void)co_await self->sync_wakeups.wait(self->env.executor, Deadline::at(due));
-      continue;
-    }
-    self->sync_is_urgent = false;
-    const Result<void> synced = co_await self->log.sync();
-    synced_at = self->now();
-    if (!synced && (self->is_ending || !is_retriable(synced.error()))) {
-      self->sync_failure = synced.error();
-      self->interrupt();
-      co_return;
-    }
-    self->durable_epoch_tracker->advance(self->log.durable_epoch());
-    self->interrupt();  // dataflows are waiting for on_durable()
-  }
-}
-
 void Job::State::notify_durable() {
-  const uint64_t epoch = options.planted == PlantedBug::kSendBeforeSync ? log.written_epoch() : log.durable_epoch();
+  const uint64_t epoch =
+      options.planted == PlantedBug::kSendBeforeSync ? log.store().written_epoch() : log.store().durable_epoch();
   if (epoch <= notified_durable_epoch) return;
   notified_durable_epoch = epoch;
   dataflows.on_durable(epoch);

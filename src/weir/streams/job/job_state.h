@@ -1,5 +1,6 @@
 // The private state of a Job. job.cc implements opening and status; job_run.cc implements the main loop;
 // job_recovery.cc follows recoveries; retained_state.cc and state_transfer.cc move tables between jobs.
+// JobLog writes the epochs that StoreSchedule chooses, and JobPhase is the life cycle.
 #pragma once
 
 #include <memory>
@@ -7,17 +8,19 @@
 #include <string>
 #include <vector>
 
-#include "weir/runtime/task_group.h"
-#include "weir/streams/job/durable_epoch_tracker.h"
+#include "weir/streams/job/directory_job_log.h"
+#include "weir/streams/job/idle_timer.h"
 #include "weir/streams/job/input/input_control.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/job/job_follower.h"
+#include "weir/streams/job/job_phase.h"
 #include "weir/streams/job/job_watermarks.h"
+#include "weir/streams/job/store_schedule.h"
+#include "weir/streams/job/topic_job_log.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/topic_readers.h"
-#include "weir/streams/state/epoch_log.h"
 #include "weir/streams/state/spill_cache.h"
 
 namespace weir::streams {
@@ -26,6 +29,7 @@ struct Job::State final : PartStore {
   State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
         std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options);
 
+  JobLog::Options log_options();
   LogCatalog log_catalog() const;
   void enable_spilling();
   Task<Result<void>> open(ReusedState reused);
@@ -46,8 +50,6 @@ struct Job::State final : PartStore {
   // Returns the tables to store for one dataflow of a new job.
   Task<Result<std::vector<Table*>>> transfer_tables(const StateTransfer* transfer, size_t dataflow, runtime::StopToken stop);
   Task<Result<void>> convert_tables(const StateTransfer* transfer, size_t dataflow, runtime::StopToken stop);
-  Task<Result<chain::LogTopic>> initialize_topic(chain::LogTopic topic, std::vector<Table*> stored, EpochHeader head,
-                                                 client::Patience patience);
   // Prepares the job to run from a stored epoch.
   void restore(const Recovered& recovered);
   // The part of restore() that the status reflects.
@@ -96,7 +98,7 @@ struct Job::State final : PartStore {
   IdleWait idle_wait() const;
   // Passes the rows in `taken` to the dataflows.
   Task<void> process_taken();
-  Task<Result<void>> end_epoch(runtime::StopToken stop);
+  Task<Result<void>> end_epoch(bool is_last, runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
   bool has_readers_of(uint64_t level) const {
     return topic_log == nullptr || !options.reader_level || options.reader_level() >= level;
@@ -112,28 +114,17 @@ struct Job::State final : PartStore {
   Task<Result<void>> store_before_first_epoch(client::Patience patience = {});
   // Begins a compaction of the log if one is due. Returns whether one is in progress.
   bool update_compaction();
-  // Whether this epoch's changes may be stored together with those of later epochs.
-  bool can_defer_store(const runtime::StopToken& stop) const;
-  // The interval between two stores of a job that has no output to release, if it exceeds the usual one.
-  std::optional<Duration> extended_store_interval() const;
-  // When the changes of the published epochs must be passed to `topic_log`.
-  MonoTime topic_store_due() const;
-  void on_topic_log_change();
+  StoreDemand store_demand() const;
   bool is_catching_up() const;
   bool has_changes() const;
   void log_bad_records();
   // Calls on_durable() on the dataflows. This happens only between two epochs.
   void notify_durable();
-  // Called when a downstream job waits for an epoch to become durable.
-  void on_sync_request();
-  static Task<void> sync_loop(State* self);
   Task<void> end();
   // Wakes the main loop if it is waiting for records or for a sink.
   void interrupt();
   void release_state();
-  uint64_t buffer_bytes() const { return feed.buffered_bytes() + log.buffered_bytes(); }
-  // Reports the size of the log's buffer to the budget. The readers report their own.
-  void count_buffers();
+  bool is_following() const { return follower != nullptr && !phase.has_reached(JobPhase::kReady); }
 
   TimestampUs wall_us() const { return env.clock.wall_ms() * 1000; }
   MonoTime now() const { return env.executor.now(); }
@@ -159,52 +150,24 @@ struct Job::State final : PartStore {
   uint64_t epoch_records = 0;          // records of the current epoch
   std::optional<Error> failure;        // the fatal error that ended the job
   std::optional<Error> epoch_failure;  // why the current epoch was abandoned
-  std::optional<Error> disk_error;     // a transient error that is being retried
 
-  // Interrupts the wait between two epochs. Each epoch postpones it, which is cheaper than arming it again.
-  class IdleTimer final : public runtime::Timer {
-   public:
-    explicit IdleTimer(State& job) : job_(job) {}
-    void set(MonoTime due);
-
-   private:
-    void on_fire() override;
-
-    State& job_;
-    MonoTime due_;
-    MonoTime armed_for_;
-  };
-  IdleTimer idle_timer{*this};
+  JobPhase phase;
+  IdleTimer idle_timer{env.executor, [this] { interrupt(); }};
   bool is_paused = false;  // a sink's backlog keeps the current epoch from reading
   MonoTime epoch_finished_at;
-  MonoTime stored_at;
-  MonoTime next_compaction_at;
-  bool is_open = false;
-  bool is_last_epoch = false;
   bool is_woken = false;
-  bool is_released = false;
-  bool has_deferred_store = false;  // only with `topic_log`: a published epoch waits for topic_store_due()
-  bool has_stored_part = false;     // of the current epoch
+  bool is_released = false;  // see Job::release_state()
   bool has_unstored_start = false;
-  bool has_unwritten_record = false;  // store_before_first_epoch() has failed
   uint64_t bad_records_logged = 0;
   MonoTime bad_records_logged_at;
 
-  EpochLog directory_log;
-  client::Cluster& state_cluster;
-  const std::unique_ptr<TopicEpochStore> topic_log;  // null without JobOptions::state_topic
-  EpochStore& log;                                   // `topic_log`, or else `directory_log`
-  std::unique_ptr<JobFollower> follower;             // exists with `topic_log`
-  bool is_promoted = false;                          // the follower has taken over, and the dataflows are restored
-  MemoryAccount buffers{{.account_max = 0, .budget = options.budget}, {}};  // counts only buffers
-  const std::shared_ptr<DurableEpochTracker> durable_epoch_tracker =
-      std::make_shared<DurableEpochTracker>([this] { on_sync_request(); });
+  // Exactly one of them exists, and is `log`.
+  const std::unique_ptr<DirectoryJobLog> directory_log;
+  const std::unique_ptr<TopicJobLog> topic_log;
+  JobLog& log;
+  StoreSchedule schedule;
+  std::unique_ptr<JobFollower> follower;  // exists with `topic_log`
   uint64_t notified_durable_epoch = 0;
-  bool sync_is_urgent = false;
-  bool is_ending = false;
-  std::optional<Error> sync_failure;
-  runtime::WaitQueue sync_wakeups;
-  runtime::TaskGroup tasks;
 };
 
 }  // namespace weir::streams

@@ -56,16 +56,17 @@ std::shared_ptr<const RetainedState> RetainedState::renamed(const LogRenames& re
 bool Job::equals_log() const { return state_->equals_log(); }
 
 bool Job::State::equals_log() const {
-  if (!is_open || is_released || failure || sync_failure || dataflows.is_abandoned() || has_changes()) return false;
-  if (follower != nullptr && !is_promoted) return frontier.epoch > 0 && follower->is_between_epochs();
-  return log.written_epoch() > 0 && log.durable_epoch() == log.written_epoch() && !log.has_prepared();
+  if (phase.is(JobPhase::kClosed) || is_released || failure || log.failure() || dataflows.is_abandoned() || has_changes())
+    return false;
+  if (is_following()) return frontier.epoch > 0 && follower->is_between_epochs();
+  return log.is_settled();
 }
 
 std::shared_ptr<const RetainedState> Job::State::retain(LogProgress progress) {
   const auto retained = std::make_shared<RetainedState>();
   retained->progress = std::move(progress);
   retained->topic = options.state_topic;
-  if (topic_log != nullptr) retained->bookmark = topic_log->bookmark();
+  if (topic_log != nullptr) retained->bookmark = topic_log->topic_store().bookmark();
   for (const auto& [dataflow, table] : with_dataflow_numbers(filled_tables(), dataflows)) {
     table->rows().mark_restored();
     RetainedState::RetainedTable& kept = retained->tables[{dataflows[dataflow].name(), table->name()}];
@@ -79,15 +80,15 @@ std::shared_ptr<const RetainedState> Job::State::retain(LogProgress progress) {
 
 std::shared_ptr<const RetainedState> Job::retain_state() {
   State& job = *state_;
-  if (!job.equals_log() || (job.topic_log != nullptr && !job.topic_log->bookmark())) return nullptr;
+  if (!job.equals_log() || (job.topic_log != nullptr && !job.topic_log->topic_store().bookmark())) return nullptr;
   return job.retain(job.stored_progress());
 }
 
 LogProgress Job::State::stored_progress() const {
-  if (follower != nullptr && !is_promoted) return follower->progress();
+  if (is_following()) return follower->progress();
   EpochHeader head = epoch_header();
-  head.epoch = log.written_epoch();  // later epochs have changed no table
-  return log.encoder().progress(std::move(head));
+  head.epoch = log.store().written_epoch();  // later epochs have changed no table
+  return log.store().encoder().progress(std::move(head));
 }
 
 CachedJob Job::State::cached_job() const {
@@ -140,7 +141,7 @@ Task<Result<std::optional<LogProgress>>> Job::State::reuse_tables(ReusedState re
       adopt_retained_table(*kept, *table, dataflows.spiller(dataflow));
   }
   for (const auto& [from, to] : copied) WEIR_CO_CHECK(co_await copy_rows(from, to));
-  if (topic_log != nullptr) topic_log->seek(*retained->bookmark);
+  if (topic_log != nullptr) topic_log->topic_store().seek(*retained->bookmark);
   co_return std::optional(retained->progress);
 }
 

@@ -132,10 +132,7 @@ Task<Result<chain::LogTopic>> Job::write_first_state(const StateTransfer* transf
     const size_t edited = *job.find_dataflow(name);
     job.dataflows.progress().issues(edited).set_edit_offsets(offsets_of_edit(head, job.sources, job.dataflows[edited]));
   }
-  if (job.topic_log != nullptr)
-    co_return co_await job.initialize_topic(job.options.state_topic, std::move(stored), std::move(head), patience);
-  WEIR_CO_CHECK(co_await job.directory_log.initialize(CheckpointEncoder(job.log_catalog(), std::move(stored), std::move(head))));
-  co_return job.options.state_topic;
+  co_return co_await job.log.initialize(job.log_catalog(), std::move(stored), std::move(head), patience);
 }
 
 }  // namespace weir::streams
