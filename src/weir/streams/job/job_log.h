@@ -39,7 +39,7 @@ class JobLog {
   };
   using OnUnreadable = FunctionRef<void(const Table& table, const Error& error)>;
 
-  virtual ~JobLog() { tracker_->close(); }
+  virtual ~JobLog() = default;
 
   const EpochStore& store() const { return *store_; }
   const std::shared_ptr<DurableEpochTracker>& tracker() const { return tracker_; }

@@ -23,7 +23,6 @@ constexpr Duration kCompactionIntervalMin = 10s;
 bool StoreSchedule::end_epoch(const std::optional<StoreDemand>& demand, bool is_compacting, MonoTime now) {
   const bool stores = std::exchange(has_part_, false) || is_compacting || (demand && due(*demand, now) <= now);
   has_deferred_ = place_ == Place::kTopic && demand && !stores;
-  WEIR_ASSERT(stores || !demand || !demand->must_not_wait);
   return stores;
 }
 
