@@ -229,6 +229,22 @@ class HttpSink(NodeTest):
         self.wait_for_status("running")
         self.eventually(lambda: [(item["id"], item["n"]) for item in self.target.items()[1:]], [(2, 5), (1, 3)])
 
+    def test_a_request_in_doubt_keeps_its_size(self):
+        """Fails if another batch_rows repeats rows that the service has, or cannot get past a request that is too large."""
+        self.target.respond = lambda _: (0, {})
+        self.create("batch_rows = 4")
+        self.insert(1, 6)
+        self.expect([1, 2, 3, 4])
+        self.create("batch_rows = 3")
+        self.target.respond = lambda _: None
+        self.expect(range(1, 7))
+
+        self.target.respond = lambda items: (504, {}) if len(items) > 1 else None
+        self.insert(7, 9)
+        self.wait_for_status("retrying.*504")
+        self.create("batch_rows = 1")
+        self.expect(range(1, 10))
+
     def test_repeated_rows_keep_their_keys(self):
         """Fails if a restored sink repeats a row under a new key, or gives a new row the key of a lost one."""
         self.create("batch_rows = 1")

@@ -36,8 +36,7 @@ struct HttpSinkOptions {
   std::string password;
   std::string token;
   std::string ca_file;
-  int64_t batch_rows = 0;
-  int64_t batch_bytes = 0;
+  BatchLimits limits;
   Duration timeout = {};
 };
 
@@ -72,8 +71,7 @@ Result<HttpSinkOptions> read_http_sink_options(Options& options, const SinkRows&
   WEIR_CHECK(read_http_login(options, result));
   WEIR_TRY(result.ca_file, options.text("ca_file"));
   if (!result.ca_file.empty() && !url->is_secure) return options.invalid("ca_file", "the url does not use https");
-  WEIR_TRY(result.batch_rows, options.integer("batch_rows", 500, 1, 10'000));
-  WEIR_TRY(result.batch_bytes, options.bytes("batch_size", 1 << 20, 1, 64 << 20));
+  WEIR_TRY(result.limits, read_batch_limits(options));
   WEIR_TRY(result.timeout, options.duration("timeout", 30s, 1ms, 60min));
   return result;
 }
@@ -83,6 +81,9 @@ bool leaves_request_in_doubt(const Result<http::Response>& received) {
   if (!received) return received.error().code() != ErrorCode::kConnectionRefused;
   return received->status == 409 || received->status == 502 || received->status == 504;
 }
+
+// With a separator, or a share of the brackets.
+int64_t request_bytes_of(const std::string& item) { return std::ssize(item) + 2; }
 
 class HttpSink final : public SinkConnector {
  public:
@@ -129,8 +130,8 @@ class HttpSink final : public SinkConnector {
     for (uint32_t row = 0; row < rows->rows; ++row) {
       for (int64_t copy = 0; copy < std::abs(rows->weight(row)); ++copy, ++position_) {
         WEIR_CO_TRY(std::string text, encode(*rows, row));
-        const auto bytes = std::ssize(text) + 2;  // with a separator, or a share of the brackets
-        if (std::ssize(block) == options_.batch_rows || block_bytes + bytes > options_.batch_bytes) {
+        const int64_t bytes = request_bytes_of(text);
+        if (!commit_.requests.allow(std::ssize(block) + 1, block_bytes + bytes)) {
           WEIR_CO_CHECK(co_await deliver(rows, block, position_ - block.size(), Part::kWhole, stop));
           block.clear();
           block_bytes = 0;
@@ -246,6 +247,15 @@ class HttpSink final : public SinkConnector {
     co_return Result<void>();
   }
 
+  // Whether the user has lowered the limits since the commit was sealed, and the request fails as a large one may.
+  bool may_be_too_large(std::span<const RequestItem> items, const Result<http::Response>& received) const {
+    int64_t bytes = 0;
+    for (const RequestItem& item : items) bytes += request_bytes_of(item.text);
+    if (items.size() == 1 || options_.limits.allow(std::ssize(items), bytes)) return false;
+    return received ? received->status == 400 || received->status == 504
+                    : received.error().code() == ErrorCode::kDeadlineExceeded;
+  }
+
   // Errors: kInvalidRecord if the service has rejected the request as a whole, possibly because of an item.
   Task<Result<RejectedItems>> post(std::span<const RequestItem> items, uint64_t first, runtime::StopToken stop) {
     const runtime::Environment& env = context_.env();
@@ -256,6 +266,7 @@ class HttpSink final : public SinkConnector {
     request.fields.push_back({"idempotency-key", std::move(key)});
     const Result<http::Response> received = co_await send(std::move(request), std::move(stop));
     if (leaves_request_in_doubt(received)) commits_->doubt();
+    if (may_be_too_large(items, received)) co_return fail(ErrorCode::kInvalidRecord, "the request may be too large");
     if (!received) co_return fail(received.error());
     const http::Response& response = *received;
     Result<void> accepted = check_response_status(response);
@@ -294,6 +305,12 @@ class HttpSink final : public SinkConnector {
 };
 
 }  // namespace
+
+Result<BatchLimits> read_batch_limits(Options& options) {
+  WEIR_TRY(const int64_t rows, options.integer("batch_rows", 500, 1, 10'000));
+  WEIR_TRY(const int64_t bytes, options.bytes("batch_size", 1 << 20, 1, 64 << 20));
+  return BatchLimits{rows, bytes};
+}
 
 Result<std::unique_ptr<SinkConnector>> make_http_sink(Context& context, const SinkRows& rows, Options& options) {
   WEIR_TRY(HttpSinkOptions read, read_http_sink_options(options, rows));

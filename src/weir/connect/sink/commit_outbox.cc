@@ -216,6 +216,7 @@ void CommitOutbox::seal_commit(uint64_t epoch) {
   WEIR_ASSERT(sealed_id_.empty() && state_.unsent_chunk == state_.open_chunk, state_.unsent_chunk, state_.open_chunk);
   state_.is_closed = 0;
   state_.first_number = 0;
+  state_.requests = policy_.requests;
   if (state_.is_retry == 0) state_.open_chunk = state_.next_chunk;
   if (state_.is_retry == 0 && rows_.is_append_only && numbers_rows_) {
     if (series_.empty()) series_ = nonce_;
@@ -403,7 +404,8 @@ std::optional<SinkCommit> CommitOutbox::ready() const {
                     .series = state_.first_number == 0 ? "" : series_,
                     .first_number = state_.first_number,
                     .is_retry = state_.is_retry != 0,
-                    .blames_rows = state_.is_retry != 0 && state_.blames_rows != 0};
+                    .blames_rows = state_.is_retry != 0 && state_.blames_rows != 0,
+                    .requests = state_.requests.rows == 0 ? policy_.requests : state_.requests};
 }
 
 PositionRange CommitOutbox::sealed_chunks() const {

@@ -213,6 +213,7 @@ class CommitOutbox {
     streams::Acceptances acceptances;
     streams::Acceptances::Mark refusal_mark = 0;  // of the newest pending rows
     uint64_t is_blocked = 0;
+    BatchLimits requests;  // of the sealed commit
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }

@@ -45,6 +45,14 @@ struct SinkTarget {
   bool replaces_rows = false;
 };
 
+// The size of one request, for a target that gets a commit in several. Zeros if it does not, or in the state of release 0.5.0.
+struct BatchLimits {
+  int64_t rows = 0;
+  int64_t bytes = 0;
+
+  bool allow(int64_t request_rows, int64_t request_bytes) const { return request_rows <= rows && request_bytes <= bytes; }
+};
+
 struct SinkCommit {
   std::string previous_id;  // SinkProgress::id that the target must have
   SinkProgress progress;
@@ -58,6 +66,7 @@ struct SinkCommit {
   bool is_retry = false;  // it has only rows that the target has rejected before
   // Those that it rejects again are to blame, by streams::Acceptances, or because the user wants an outcome now.
   bool blames_rows = false;
+  BatchLimits requests = {};  // as when the commit was sealed, so that a repeated request keeps its key
 };
 
 // A row that the target cannot store.

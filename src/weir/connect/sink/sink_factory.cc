@@ -15,12 +15,13 @@ struct SinkKind {
   SinkFactory make;
   CommitPolicy defaults;
   bool can_delete;  // if false, the target keeps the rows that a replaced append-only view retracts
+  Result<BatchLimits> (*read_limits)(Options& options) = nullptr;
 };
 
 constexpr SinkKind kSinkKinds[] = {
     {"postgres", &make_postgres_sink, {100ms, 16 << 20}, true},
     {"lake", &make_lake_sink, {10min, 128 << 20}, false},
-    {"http", &make_http_sink, {100ms, 16 << 20}, false},
+    {"http", &make_http_sink, {100ms, 16 << 20}, false, &read_batch_limits},
 };
 
 constexpr Duration kCommitIntervalMax = std::chrono::hours(24);
@@ -41,7 +42,8 @@ Result<CommitPolicy> read_commit_policy(const SinkKind* kind, Options& options) 
   WEIR_TRY(const Duration interval, options.duration("commit_interval", kind->defaults.interval, {}, kCommitIntervalMax));
   WEIR_TRY(const int64_t bytes,
            options.bytes("commit_size", static_cast<int64_t>(kind->defaults.bytes), kCommitBytesMin, kCommitBytesMax));
-  return CommitPolicy{interval, static_cast<uint64_t>(bytes)};
+  WEIR_TRY(const BatchLimits requests, kind->read_limits == nullptr ? BatchLimits() : kind->read_limits(options));
+  return CommitPolicy{interval, static_cast<uint64_t>(bytes), requests};
 }
 
 bool reads_materialized_view(const streams::PlanNode& plan) {

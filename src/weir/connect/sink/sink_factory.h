@@ -39,6 +39,7 @@ struct SinkRows {
 struct CommitPolicy {
   Duration interval = {};
   uint64_t bytes = 0;
+  BatchLimits requests = {};
 };
 
 // A factory reads its own options. Its caller reads commit_interval and commit_size, and rejects the unread options.
@@ -46,6 +47,8 @@ using SinkFactory = Result<std::unique_ptr<SinkConnector>> (*)(Context& context,
 Result<std::unique_ptr<SinkConnector>> make_postgres_sink(Context& context, const SinkRows& rows, Options& options);
 Result<std::unique_ptr<SinkConnector>> make_lake_sink(Context& context, const SinkRows& rows, Options& options);
 Result<std::unique_ptr<SinkConnector>> make_http_sink(Context& context, const SinkRows& rows, Options& options);
+// The options batch_rows and batch_size of an HTTP sink.
+Result<BatchLimits> read_batch_limits(Options& options);
 
 // In these functions, `sink` must have a connector.
 SinkRows rows_of(const streams::SinkDefinition& sink);
