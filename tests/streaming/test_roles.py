@@ -1,5 +1,6 @@
 """The SQL statements for roles and privileges, and the objects that a role owns."""
 
+import contextlib
 import subprocess
 import unittest
 import urllib.request
@@ -11,7 +12,7 @@ from support.server import PSQL
 from support.waiting import WAIT_SECONDS, Failure
 
 
-class RoleTest(NodeTest):
+class SecuredTest(NodeTest):
     def setUp(self):
         self.keys = self.enterContext(temporary_directory()) + "/keys.json"
         identity.make_keys(self.keys)
@@ -54,6 +55,8 @@ class RoleTest(NodeTest):
     def is_paused(self, view):
         return self.node.query(f"SHOW CREATE MATERIALIZED VIEW {view}")[0].startswith("-- paused")
 
+
+class RoleTest(SecuredTest):
     def test_privileges(self):
         """Fails if a privilege gives more or less than its statements need, or applies later than its GRANT or REVOKE."""
         admin = self.node.query
@@ -72,7 +75,7 @@ class RoleTest(NodeTest):
         admin("CREATE SOURCE raw (id int) WITH (topic = 'orders-v1', format = 'json')", "GRANT SELECT ON raw TO bob")
         admin("REVOKE ALL ON orders FROM bob", "REVOKE SELECT ON ALL TABLES IN SCHEMA billing FROM bob")
         self.assertEqual(self.query_as("bob", "SELECT DISTINCT id FROM raw"), ["1"])
-        granted = ["user|bob|topic|orders-v1|f|read|allow|*", "user|bob|topic|raw|f|read|allow|*"]
+        granted = ["user|bob|source|raw|f|read|allow|*"]
         self.assertEqual(self.query_as("bob", "SHOW GRANTS", "SHOW ROLES"), granted)
         self.assertEqual(admin("SHOW ROLES"), ["finance|group|finance-team", "finance|user|alice"])
         admin("DROP ROLE finance")
@@ -90,30 +93,6 @@ class RoleTest(NodeTest):
         }.items():
             self.assert_rejected(message, None, statement)
         self.assertEqual(self.node.query("SHOW GRANTS", "SHOW ROLES"), before)
-
-    def test_a_grant_covers_only_what_it_names(self):
-        """Fails if a privilege also opens a topic, a relation or an earlier definition of the same name."""
-        admin = self.node.query
-        admin(
-            "CREATE TABLE cards (id int, card text) WITH (topic = 'payments')",
-            "INSERT INTO cards VALUES (1, '4111')",
-            "CREATE MATERIALIZED VIEW payments AS SELECT count(*) FROM cards",
-            "CREATE FUNCTION orders(n int) RETURNS int RETURN n",
-        )
-        self.assert_rejected('also apply to the topic "payments"', None, "GRANT SELECT ON payments TO bob")
-        for other in ("cards", "topics.payments"):
-            self.assert_rejected('also apply to the materialized view "payments"', None, f"GRANT SELECT ON {other} TO bob")
-        self.assert_rejected('also apply to the table "orders"', None, "GRANT EXECUTE ON FUNCTION orders(int) TO bob")
-        self.assertEqual(self.query_as("bob", "SHOW GRANTS"), [])
-        admin("GRANT SELECT ON payments, topics.payments TO alice")
-
-        view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT {} AS card FROM cards"
-        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "ALTER MATERIALIZED VIEW shown PAUSE")
-        admin("CREATE ROLE readers", "GRANT SELECT ON shown TO readers", view.format("id::text"))
-        self.assert_rejected("rows of its previous definition", None, "GRANT readers TO bob")
-        self.assert_rejected("rows of its previous definition", None, "GRANT SELECT ON shown TO bob")
-        admin("ALTER MATERIALIZED VIEW shown RESUME", "GRANT SELECT ON shown TO bob")
-        self.assertEqual(self.query_as("bob", "SELECT card FROM shown"), ["1"])
 
     def test_a_new_password_is_a_new_user(self):
         """Fails if a user with a password runs the objects of the identity provider's user who had that name."""
@@ -188,6 +167,155 @@ class RoleTest(NodeTest):
         )
         rows = [self.query_as(user, "SELECT * FROM me") for user in ("alice", "bob", "carol")]
         self.assertEqual(rows, [["alice|t"], ["bob|f"], ["carol|t"]])
+
+
+class ObjectPrivilegeTest(SecuredTest):
+    def setUp(self):
+        super().setUp()
+        self.node.query(
+            "CREATE TABLE customers (id int PRIMARY KEY, city text, card text) WITH (partitions = 1)",
+            "INSERT INTO customers VALUES (1, 'Lyon', '4111'), (2, 'erased', '4222')",
+            "ALTER TABLE customers DROP COLUMN card",
+        )
+
+    def readable_topics(self, user):
+        topics = [line.split()[0] for line in self.node.command("topic", "list").splitlines()[1:]]
+        readable = []
+        for topic in topics:
+            with contextlib.suppress(Failure):
+                self.query_as(user, f'SELECT count(*) FROM topics."{topic}"')
+                readable.append(topic)
+        return readable
+
+    def test_a_privilege_follows_its_object_and_ends_with_it(self):
+        admin, view = self.node.query, "CREATE OR REPLACE MATERIALIZED VIEW {} AS SELECT {} FROM customers"
+        admin(view.format("report", "count(*)"), "GRANT SELECT ON report TO bob", "GRANT UPDATE ON customers TO bob")
+        admin(
+            "ALTER MATERIALIZED VIEW report RENAME TO kept",
+            view.format("kept", "max(id)"),
+            view.format("report", "city"),
+            "ALTER TABLE customers ALTER city TYPE text USING upper(city)",
+            "ALTER TABLE customers RENAME TO people",
+        )
+        self.node.restart()
+        self.eventually(lambda: self.query_as("bob", "SELECT * FROM kept"), ["2"])
+        self.assertEqual(self.query_as("bob", "UPDATE people SET city = city || '!' WHERE id = 1 RETURNING city"), ["LYON!"])
+        self.assert_rejected("does not exist", "bob", "SELECT * FROM report")
+        self.assertEqual(self.readable_topics("bob"), [])
+        admin("DROP TABLE people CASCADE; CREATE TABLE people (id int); CREATE MATERIALIZED VIEW kept AS SELECT * FROM people")
+        self.assert_rejected("does not exist", "bob", "SELECT * FROM kept")
+        self.assert_rejected("does not exist", "bob", "SELECT * FROM people")
+        self.assertEqual(self.query_as("bob", "SHOW GRANTS"), [])
+
+    def test_a_file_keeps_the_privileges_of_its_objects(self):
+        def load(text):
+            file = self.node.work / "report.sql"
+            file.write_text(text)
+            line = [self.node.weir, "sql", "load", file, "--yes", "--data-dir", self.node.work / "data"]
+            subprocess.run(line, check=True, capture_output=True, env=self.node.environment, timeout=WAIT_SECONDS)
+
+        load("CREATE MATERIALIZED VIEW report AS SELECT count(*) FROM customers")
+        self.node.query("GRANT SELECT ON report TO bob")
+        load("CREATE MATERIALIZED VIEW report AS SELECT max(id) + 1 FROM customers")
+        self.eventually(lambda: self.query_as("bob", "SELECT * FROM report"), ["3"])
+        load("CREATE VIEW other AS SELECT 1")
+        self.node.query("ALTER MATERIALIZED VIEW report REVERT")
+        self.eventually(lambda: self.query_as("bob", "SELECT * FROM report"), ["3"])
+
+    def test_a_table_shows_only_its_current_rows(self):
+        """Fails if the reader of a table finds a deleted row, by a query of the past or with an object that replays the topic."""
+        self.node.query(
+            "INSERT INTO customers SELECT i, 'other' FROM generate_series(3, 300000) i",  # several epochs
+            "DELETE FROM customers WHERE id = 2",
+            "GRANT SELECT ON customers TO finance",
+        )
+        for statement in (
+            "SELECT * FROM customers AS OF '2020-01-01 00:00:00+00'",
+            "SELECT c.city FROM orders o JOIN customers FOR SYSTEM_TIME AS OF o._timestamp c ON c.id = o.id",
+        ):
+            self.assert_rejected('earlier rows.*GRANT SELECT ON topics."customers" TO USER "alice"', "alice", statement)
+        for relation in ("TABLE billing.mine (id int, card text)", "SOURCE billing.mine (id int, card text)"):
+            self.assert_rejected("permission denied", "alice", f"CREATE {relation} WITH (topic = 'customers')")
+        self.query_as("alice", "CREATE SINK billing.copy AS SELECT * FROM customers WHERE id IN (1, 2, 300000)")
+        copied = 'SELECT city FROM topics."billing.copy" ORDER BY 1'
+        self.eventually(lambda: self.query_as("alice", copied), ["Lyon", "other"], ignoring=Failure)
+
+    def test_a_privilege_cannot_be_pointed_at_another_topic(self):
+        self.node.query("CREATE TABLE own (id int, city text)", "GRANT ALL ON own TO bob")
+        self.node.command("acl", "allow", "bob", "describe", "topic", "*")
+        self.query_as("bob", "ALTER TABLE own ADD COLUMN note text", "CREATE OR REPLACE TABLE own (id int, city text, n int)")
+        self.query_as("bob", "ALTER TABLE own ALTER id TYPE text", "TRUNCATE own", "INSERT INTO own VALUES ('a')")
+        self.assert_rejected("permission denied", "bob", "CREATE OR REPLACE TABLE own (card text) WITH (topic = 'customers')")
+
+        self.node.query("CREATE TABLE billing.pay (n int)", "GRANT USAGE, CREATE ON SCHEMA billing TO bob")
+        self.node.query("GRANT SELECT, INSERT ON ALL TABLES IN SCHEMA billing TO bob")
+        self.assert_rejected("permission denied", "bob", "CREATE SOURCE billing.raw (n int) WITH (topic = 'billing.pay')")
+        self.assertEqual(self.query_as("bob", "CREATE TABLE billing.new AS SELECT 1 AS n", "SELECT * FROM billing.new"), ["1"])
+        self.assertEqual(self.readable_topics("bob"), [])
+
+    def test_a_denial_follows_a_table(self):
+        admin = self.node.query
+        admin("CREATE TABLE billing.pay (id int PRIMARY KEY, n int)", "CREATE TABLE billing.log (n int)")
+        admin("CREATE MATERIALIZED VIEW billing.sums AS SELECT city FROM customers")
+        for name in ("pay", "log", "sums"):
+            self.node.command("acl", "deny", "alice", "read", "topic", f"billing.{name}")
+        admin("ALTER TABLE billing.pay ALTER n TYPE text", "TRUNCATE billing.log")
+        admin("ALTER MATERIALIZED VIEW billing.sums RENAME TO totals", "CREATE TABLE billing.open (n int)")
+        self.eventually(lambda: self.readable_topics("alice"), ["billing.open"])
+        self.assert_rejected("permission denied", "alice", "SELECT * FROM billing.totals")
+
+    def test_namesakes_stay_apart(self):
+        """Fails if a privilege on an object opens the topic or the function of its name, or one on a topic opens a view."""
+        admin = self.node.query
+        admin(
+            "CREATE TABLE cards (card text) WITH (topic = 'payments')",
+            "CREATE MATERIALIZED VIEW payments AS SELECT count(*) FROM cards",
+            "CREATE FUNCTION orders(n int) RETURNS int RETURN n",
+            "GRANT SELECT ON payments TO bob",
+            "GRANT EXECUTE ON FUNCTION orders(int) TO bob",
+        )
+        self.assertEqual(self.query_as("bob", "SELECT orders(1) FROM payments"), ["1"])
+        self.assertEqual(self.readable_topics("bob"), [])
+        self.assert_rejected("does not exist", "bob", "SELECT * FROM orders")
+        self.assert_rejected("does not exist", "alice", "SELECT orders(1)")
+        self.assert_rejected('also apply to the materialized view "payments"', None, "GRANT SELECT ON topics.payments TO alice")
+        self.node.create_topic("clicks")
+        admin("GRANT SELECT ON topics.clicks TO alice")
+        for statement in (
+            "CREATE MATERIALIZED VIEW clicks AS SELECT * FROM cards",
+            "ALTER MATERIALIZED VIEW payments RENAME TO clicks",
+        ):
+            self.assert_rejected('readers of topic "clicks" could also read', None, statement)
+
+    def test_a_new_reader_never_gets_a_previous_definition(self):
+        admin, view = (
+            self.node.query,
+            "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT {} AS city FROM customers WHERE id = 1",
+        )
+        admin(
+            view.format("city"), "CREATE MATERIALIZED VIEW derived AS SELECT city FROM shown", "REFRESH MATERIALIZED VIEW derived"
+        )
+        admin("GRANT SELECT ON shown TO finance", "ALTER MATERIALIZED VIEW shown PAUSE", view.format("id::text"))
+        admin("GRANT SELECT ON shown TO bob")
+        self.node.command("acl", "allow", "bob", "read", "topic", "derived")
+        self.node.restart()
+        self.eventually(lambda: [self.query_as(user, "SELECT * FROM shown") for user in ("alice", "carol")], [["Lyon"]] * 2)
+        for name in ("shown", "derived"):
+            self.assert_rejected("rows of a previous definition", "bob", f"SELECT * FROM {name}")
+        admin("ALTER MATERIALIZED VIEW shown RESUME")
+        rows = self.eventually(lambda: self.query_as("bob", "SELECT * FROM shown, derived"), ignoring=Failure)
+        self.assertEqual(rows, ["1|1"])
+
+    def test_a_sink_gets_no_row_after_a_revocation(self):
+        admin = self.node.query
+        self.query_as("alice", "CREATE SINK billing.copy FROM orders")
+        copied = 'SELECT count(*) FROM topics."billing.copy"'
+        for rows in range(1, 4):
+            self.eventually(lambda: admin(copied), [str(rows)])
+            admin("REVOKE SELECT ON orders FROM finance", f"INSERT INTO orders VALUES ({rows + 1}, 0)")
+            self.eventually(lambda: admin("SHOW CREATE SINK billing.copy")[0].startswith("-- paused"))
+            self.assertEqual(admin(copied), [str(rows)])
+            admin("GRANT SELECT ON orders TO finance")
 
 
 if __name__ == "__main__":

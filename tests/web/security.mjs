@@ -217,8 +217,8 @@ describe('security', () => {
       await submit(page);
     };
     await change_access('read');
-    await viewer_may('read', 'yes');
-    await viewer_may('write', 'no');
+    await shows(page, /schema billing\.\* read/);
+    await viewer_may('read', 'no'); // the tables, but not their topics
     await change_access('all');
     await viewer_may('write', 'yes');
     await shows(page, /group Finance "EU"[^]*topic billing\.\*/);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -50,8 +51,12 @@ class AccessControl {
   virtual BearerTokenValidator* provider() const { return nullptr; }
   // Like Credentials::user_id, but returns kExternalUserId for an unknown user if tokens are accepted.
   virtual std::optional<Uuid> user_id(std::string_view user) const { return credentials().user_id(user); }
-  // `topic` may also name a view, table or alert. These are authorized like a topic of the same name.
   virtual bool is_allowed(const Caller& caller, Permission permission, std::string_view topic) const = 0;
+  // Also counts the ACLs of `privileges`, the resources that stand for SQL objects (object_privileges.h).
+  virtual bool is_allowed_by(const Caller& caller, Permission permission, std::string_view topic,
+                             std::span<const std::string> /*privileges*/) const {
+    return is_allowed(caller, permission, topic);
+  }
   virtual bool is_allowed_on_cluster(const Caller& caller, Permission permission) const = 0;
   virtual RoleDirectory roles_of(const Caller& /*caller*/) const { return {}; }
   // Those of the groups of `principal` that are members of a role.

@@ -88,8 +88,10 @@ void translate_histories(const std::vector<BackupTopic>& topics, const std::map<
     const engine::DataflowDefinition* const dataflow = objects.dataflow(*entry);
     if (dataflow == nullptr) continue;
     for (const BackupTopic& topic : topics) {
-      for (engine::TopicOffsets& ends : entry->history.lookup_ends) {
-        if (ends.topic == topic.name && ends.id == topic.id) move_to_restored_topic(offsets, ids.at(topic.name), ends);
+      for (auto* const list : {&entry->history.lookup_ends, &entry->history.table_ends}) {
+        for (engine::TopicOffsets& ends : *list) {
+          if (ends.topic == topic.name && ends.id == topic.id) move_to_restored_topic(offsets, ids.at(topic.name), ends);
+        }
       }
       if (std::ranges::count(dataflow->sources, topic.name, &streams::SourceDefinition::topic) == 0) continue;
       std::vector<engine::TopicOffsets>& all = entry->history.first;

@@ -2,6 +2,9 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <set>
+#include <string>
 
 #include "weir/connect/context.h"
 #include "weir/engine/change_notifier.h"
@@ -15,6 +18,12 @@
 #include "weir/streams/view/view.h"
 
 namespace weir::engine {
+
+// The last check of the permissions of the objects' owners.
+struct OwnerCheck {
+  std::optional<uint64_t> version;  // of the authorizer; empty before the first check, or if it has none
+  std::set<std::string, std::less<>> unauthorized;
+};
 
 struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
@@ -34,6 +43,7 @@ struct EngineContext {
   RegistryClient schemas{*this};
   runtime::StopSource stop = {};
   std::optional<uint64_t> placed_state_level = {};  // of the last placement that had members
+  OwnerCheck owner_check = {};
 };
 
 }  // namespace weir::engine

@@ -404,10 +404,9 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   const Names with_sources = co_await state.privileges.with_visible_inputs(&caller, Names{name});
   explain_wait(*found, state.deployment->status(name), !with_sources.empty());
   if (!state.privileges.is_restricted(caller)) co_return std::move(*found);
-  std::vector<std::string> names = found->topics;
-  names.push_back(name);
-  const Names readable = co_await state.privileges.allowed(&caller, auth::Permission::kRead, std::move(names));
-  if (!readable.contains(name)) co_return missing();
+  const Names alerts = co_await state.privileges.allowed(&caller, auth::Permission::kRead, std::vector(1, name));
+  if (alerts.empty()) co_return missing();
+  const Names readable = co_await state.privileges.allowed_topics(&caller, auth::Permission::kRead, found->topics);
   for (std::string& topic : found->topics) {
     if (!readable.contains(topic)) topic.clear();
   }

@@ -40,7 +40,7 @@ void AclIndex::Grants::remove(int8_t grant) {
   }
 }
 
-void AclIndex::Names::collect(std::string_view name, Permissions& into) const {
+void AclIndex::Names::collect(std::string_view name, Permissions& into, Aliases aliases) const {
   const auto take = [&](const ByText<Grants>& table, std::string_view key) {
     const auto found = table.find(key);
     if (found == table.end()) return;
@@ -51,6 +51,7 @@ void AclIndex::Names::collect(std::string_view name, Permissions& into) const {
   if (!literal.empty()) {
     take(literal, name);
     if (wildcards > 0 && name != kWildcard) take(literal, kWildcard);
+    for (const std::string& alias : aliases) take(literal, alias);
   }
   for (const auto& [length, count] : prefix_lengths) {
     if (length > name.size()) break;
@@ -125,17 +126,17 @@ void AclIndex::visit(std::string_view principal, std::string_view host, Groups g
   if (found != for_one_host_.end()) visit_table(found->second);
 }
 
-Permissions AclIndex::permissions(std::string_view principal, std::string_view host, const Resource& resource,
-                                  Groups groups) const {
+Permissions AclIndex::permissions(std::string_view principal, std::string_view host, const Resource& resource, Groups groups,
+                                  Aliases aliases) const {
   Permissions result;
   visit(principal, host, groups,
-        [&](const Acls& rules) { rules.types[static_cast<size_t>(resource.type)].collect(resource.name, result); });
+        [&](const Acls& rules) { rules.types[static_cast<size_t>(resource.type)].collect(resource.name, result, aliases); });
   return result;
 }
 
-bool AclIndex::has_acl_for(const Resource& resource) const {
+bool AclIndex::has_acl_for(const Resource& resource, Aliases aliases) const {
   Permissions found;
-  for_any_principal_.types[static_cast<size_t>(resource.type)].collect(resource.name, found);
+  for_any_principal_.types[static_cast<size_t>(resource.type)].collect(resource.name, found, aliases);
   return found.has_acl;
 }
 

@@ -12,6 +12,8 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -31,15 +33,19 @@ struct Permissions {
   bool may(Operation operation) const;
 };
 
+// Further names of a resource. Neither a prefix nor "*" matches them.
+using Aliases = std::span<const std::string>;
+
 class AclIndex {
  public:
   void add(const metadata::Acl& acl);
   void remove(const metadata::Acl& acl);  // `acl` must have been added
 
   // `principal` has the form "User:alice"; `host` is the client's IP address.
-  Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource, Groups groups = {}) const;
+  Permissions permissions(std::string_view principal, std::string_view host, const Resource& resource, Groups groups = {},
+                          Aliases aliases = {}) const;
   // Whether an ACL of any principal matches the resource.
-  bool has_acl_for(const Resource& resource) const;
+  bool has_acl_for(const Resource& resource, Aliases aliases = {}) const;
   // Whether `principal` may perform `operation` on at least one resource of `type`. This requires an ALLOW ACL whose resources
   // are not all covered by a DENY ACL.
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
@@ -62,7 +68,7 @@ class AclIndex {
     std::vector<std::pair<size_t, size_t>> prefix_lengths;  // (length, number of prefixes), ascending
     size_t wildcards = 0;                                   // number of ACLs for "*"; if zero, the lookup is skipped
 
-    void collect(std::string_view name, Permissions& into) const;
+    void collect(std::string_view name, Permissions& into, Aliases aliases = {}) const;
   };
   static constexpr size_t kTypes = kResourceTypeMax + 1;
   struct Acls {

@@ -34,7 +34,7 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
 }
 
 bool Authorizer::may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource,
-                     Groups groups) const {
+                     Groups groups, Aliases aliases) const {
   if (!options_.is_enabled || options_.super_users.contains(principal)) return true;
   const bool is_sql_group = resource.type == ResourceType::kGroup && resource.name == kSqlGroup;
   if (is_sql_group || (resource.type == ResourceType::kTopic && is_sql_state_topic(resource.name))) {
@@ -42,9 +42,9 @@ bool Authorizer::may(std::string_view principal, std::string_view host, Operatio
     if (operation != Operation::kDescribe && operation != Operation::kDescribeConfigs) return false;
     if (is_sql_group) return may(principal, host, operation, kCluster, groups);  // its assignment names all SQL objects
   }
-  const Permissions permissions = index_.permissions(principal, host, resource, groups);
+  const Permissions permissions = index_.permissions(principal, host, resource, groups, aliases);
   if (permissions.may(operation)) return true;
-  return allows_without_acl() && !index_.has_acl_for(resource);
+  return allows_without_acl() && !index_.has_acl_for(resource, aliases);
 }
 
 bool Authorizer::may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,

@@ -31,9 +31,10 @@ class Authorizer final : public metadata::MetadataSubscriber {
   explicit Authorizer(AuthorizerOptions options) : options_(std::move(options)) {}
 
   bool is_enabled() const { return options_.is_enabled; }
-  // `principal` has the form "User:alice"; `host` is the client's IP address.
-  bool may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource,
-           Groups groups = {}) const;
+  // `principal` has the form "User:alice"; `host` is the client's IP address. The ACLs on exactly the names `aliases` count
+  // as those of the resource.
+  bool may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource, Groups groups = {},
+           Aliases aliases = {}) const;
   // Whether `operation` is allowed on at least one resource of `type`.
   bool may_on_any(std::string_view principal, std::string_view host, Operation operation, ResourceType type,
                   Groups groups = {}) const;

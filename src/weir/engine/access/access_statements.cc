@@ -7,29 +7,31 @@
 
 #include <fmt/core.h>
 
+#include "weir/auth/object_privileges.h"
+#include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/query_error.h"
 #include "weir/sql/parser/print.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr Duration kAclRequestTimeMax = 30s;
+constexpr Duration kTopicListTimeMax = 30s;
 constexpr Duration kAclArrivalTimeMax = 5s;
 constexpr Duration kAclArrivalPoll = 2ms;
-constexpr Duration kReplacementTimeMax = 30s;
-constexpr Duration kReplacementPoll = 50ms;
+constexpr int kFirstPlannerWithIdentities = 8;
+
+// An earlier release ignores the privileges of objects, and removes their identities from the catalog.
+Result<void> check_identity_support(const GrantPlan& plan, const MemberSupport& support) {
+  const auto is_of_object = [](const client::AclBinding& acl) { return acl.resource.starts_with(auth::kObjectResourcePrefix); };
+  if (support.planner_version >= kFirstPlannerWithIdentities || std::ranges::none_of(plan.added, is_of_object)) return {};
+  return fail(query_error(SqlState::kFeatureNotSupported, "privileges on objects require all nodes to be upgraded",
+                          "Finish the upgrade, or use weir acl allow."));
+}
 
 }  // namespace
 
-Task<Result<Acls>> AccessStatements::read_acls() {
-  const client::AclFilter all;
-  WEIR_CO_TRY(const std::vector<client::AclBinding> acls,
-              co_await client::describe_acls(context_.cluster, all, context_.patience(kAclRequestTimeMax)));
-  co_return Acls(acls.begin(), acls.end());
-}
-
 Task<Result<Acls>> AccessStatements::visible_acls(const auth::Caller* caller) {
-  WEIR_CO_TRY(Acls acls, co_await read_acls());
+  WEIR_CO_TRY(Acls acls, co_await read_acls(&context_));
   std::vector<RequiredPrivilege> describe_cluster(1, {auth::Permission::kDescribe, "", "", true});
   const Result<void> sees_all = co_await privileges_.require(caller, std::move(describe_cluster));
   if (sees_all) co_return acls;
@@ -46,7 +48,7 @@ Task<Result<void>> AccessStatements::add_grants(sql::Catalog* catalog, const aut
   const Result<Acls> acls = co_await visible_acls(caller);
   if (!acls) co_return acls.error().code() == ErrorCode::kSecurityDisabled ? Result<void>() : fail(acls.error());
   auto roles = std::make_shared<sql::RoleFacts>(*known);
-  roles->grants = relation_grants_of(*acls, *catalog);
+  roles->grants = relation_grants_of(*acls, store_.objects());
   catalog->set_roles(std::move(roles));
   co_return Result<void>();
 }
@@ -91,42 +93,16 @@ Task<Result<auth::Principal>> AccessStatements::principal_of(const sql::Grantee*
   co_return principal;
 }
 
-Task<Result<void>> AccessStatements::wait_for_replacements(Names views) {
-  runtime::Executor& executor = context_.env.executor;
-  const MonoTime deadline = executor.now() + kReplacementTimeMax;
-  for (const std::string& name : views) {
-    for (const ObjectEntry* entry = store_.objects().entry(name); entry != nullptr && entry->previous;
-         entry = store_.objects().entry(name)) {
-      if (entry->pause || executor.now() >= deadline) {
-        co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
-                                   fmt::format("view \"{}\" still serves the rows of its previous definition", name),
-                                   "Resume it if it is paused, wait with REFRESH MATERIALIZED VIEW, and repeat the statement."));
-      }
-      WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kReplacementPoll, context_.stop.token()));
-    }
-  }
-  co_return Result<void>();
-}
-
 Task<Result<void>> AccessStatements::apply(const GrantPlan* plan) {
   if (plan->added.empty() && plan->removed.empty()) co_return Result<void>();
   const std::optional<uint64_t> before = context_.options.authorizer->version();
-  const client::Patience patience = context_.patience(kAclRequestTimeMax);
-  if (!plan->added.empty()) {
-    std::vector<client::AclBinding> added(plan->added.begin(), plan->added.end());
-    WEIR_CO_CHECK(co_await client::create_acls(context_.cluster, std::move(added), patience));
-  } else {
-    std::vector<client::AclFilter> filters;
-    for (const client::AclBinding& acl : plan->removed)
-      filters.push_back(
-          {acl.resource_type, acl.resource, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission});
-    WEIR_CO_CHECK(co_await client::delete_acls(context_.cluster, std::move(filters), patience));
-  }
+  WEIR_CO_CHECK(co_await add_acls(&context_, plan->added));
+  WEIR_CO_CHECK(co_await remove_acls(&context_, plan->removed));
   // The controller has committed the change. The next statement of a script expects the brokers to know it too.
   runtime::Executor& executor = context_.env.executor;
   for (const MonoTime deadline = executor.now() + kAclArrivalTimeMax; executor.now() < deadline;) {
     if (!before || context_.options.authorizer->version() != before) {
-      const Result<Acls> now = co_await read_acls();
+      const Result<Acls> now = co_await read_acls(&context_);
       const auto is_stored = [&](const client::AclBinding& acl) { return now->contains(acl); };
       if (!now || (std::ranges::all_of(plan->added, is_stored) && std::ranges::none_of(plan->removed, is_stored))) break;
     }
@@ -145,7 +121,7 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
   StatementResult result{.tag = statement->tag, .text = ""};
   if (change.only_reads()) {
     WEIR_CO_TRY(const Acls visible, co_await visible_acls(caller));
-    result.rows = access_rows(change, visible);
+    result.rows = access_rows(change, visible, store_.objects());
     co_return result;
   }
   bool may = !privileges_.is_restricted(*caller);
@@ -157,7 +133,7 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
   }
   const auth::RoleDirectory roles = co_await context_.options.authorizer->roles_of(*caller);
   WEIR_CO_CHECK(co_await check_roles(&change, &roles));
-  WEIR_CO_TRY(const Acls acls, co_await read_acls());
+  WEIR_CO_TRY(const Acls acls, co_await read_acls(&context_));
   const bool grants = change.action == sql::AccessChange::Action::kGrant;
   std::vector<auth::Principal> grantees;
   for (const sql::Grantee& grantee : change.grantees) {
@@ -168,11 +144,11 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
   Names topics;
   if (grants_privileges) {
     WEIR_CO_TRY(const std::vector<client::TopicPtr> all,
-                co_await context_.cluster.all_topics(context_.patience(kAclRequestTimeMax)));
+                co_await context_.cluster.all_topics(context_.patience(kTopicListTimeMax)));
     for (const client::TopicPtr& topic : all) topics.insert(topic->name);
   }
-  WEIR_CO_TRY(GrantPlan plan, plan_access_change(change, grantees, acls, store_.objects().catalog, topics));
-  WEIR_CO_CHECK(co_await wait_for_replacements(relations_opened_by(plan, acls, store_.objects().catalog)));
+  WEIR_CO_TRY(GrantPlan plan, plan_access_change(change, grantees, acls, store_.objects(), topics));
+  WEIR_CO_CHECK(check_identity_support(plan, context_.member_support()));
   WEIR_CO_CHECK(co_await apply(&plan));
   result.warnings = std::move(plan.warnings);
   result.notices.append_range(plan.notices);

@@ -18,20 +18,17 @@ class AccessStatements {
 
   // `statement` is an sql::AccessChange. A change applies on this node when the call returns.
   //
-  // Errors: 55000 without an authorizer, or for a view that is being replaced; 42501; 2BP01 for a role that owns objects; those
-  // of plan_access_change().
+  // Errors: 55000 without an authorizer; 0A000 during a rolling upgrade; 42501; 2BP01 for a role that owns objects; those of
+  // plan_access_change().
   Task<Result<StatementResult>> execute(const sql::Prepared* statement, const auth::Caller* caller);
   // Adds the grants that the caller may see to the roles of `catalog`.
   Task<Result<void>> add_grants(sql::Catalog* catalog, const auth::Caller* caller);
 
  private:
-  Task<Result<Acls>> read_acls();
   // A caller that may not describe the cluster sees only its own ACLs and those of its roles.
   Task<Result<Acls>> visible_acls(const auth::Caller* caller);
   Task<Result<void>> check_roles(const sql::AccessChange* change, const auth::RoleDirectory* roles);
   Task<Result<auth::Principal>> principal_of(const sql::Grantee* grantee, const Acls* acls, bool must_exist, Warnings* notices);
-  // Until a replaced view has caught up, its readers get the rows of a definition that the grantor does not mean.
-  Task<Result<void>> wait_for_replacements(Names views);
   Task<Result<void>> apply(const GrantPlan* plan);
 
   EngineContext& context_;

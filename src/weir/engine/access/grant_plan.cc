@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/engine/catalog/object_identity.h"
 #include "weir/engine/catalog/owners.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/system/sample.h"
@@ -25,13 +26,7 @@ using client::AclBinding;
 using AccessAction = sql::AccessChange::Action;
 using AccessTarget = sql::AccessChange::Target;
 
-// Kafka's codes.
-constexpr int8_t kAclTopic = 2, kAclGroup = 3, kAclTransactionalId = 5;
-constexpr int8_t kAclLiteral = 3, kAclPrefixed = 4;
-constexpr int8_t kAclAllow = 3;
-constexpr int8_t kAclAll = 2, kAclRead = 3, kAclWrite = 4, kAclCreate = 5, kAclDelete = 6, kAclAlter = 7, kAclDescribe = 8,
-                 kAclDescribeConfigs = 10, kAclAlterConfigs = 11;
-// By their codes.
+// By Kafka's codes.
 constexpr std::string_view kAclResourceNames[] = {"",    "", "topic", "group", "cluster", "transactional_id", "delegation_token",
                                                   "user"};
 constexpr std::string_view kAclOperationNames[] = {"",
@@ -53,22 +48,6 @@ constexpr std::string_view kAclOperationNames[] = {"",
 
 std::string_view acl_code_name(std::span<const std::string_view> names, int8_t code) {
   return code >= 0 && std::cmp_less(code, names.size()) ? names[static_cast<size_t>(code)] : "";
-}
-
-AclBinding allowing(const std::string& principal, int8_t operation, std::string name, int8_t pattern = kAclLiteral,
-                    int8_t type = kAclTopic) {
-  return {type, std::move(name), pattern, principal, "*", operation, kAclAllow};
-}
-
-AclBinding membership_acl(const std::string& member, const std::string& role) {
-  return allowing(member, kAclDescribe, std::string(auth::kRoleGroupPrefix) + role, kAclLiteral, kAclGroup);
-}
-
-// Empty unless the ACL has the form of a membership.
-std::string role_of_acl(const AclBinding& acl) {
-  if (!acl.resource.starts_with(auth::kRoleGroupPrefix)) return "";
-  std::string role = acl.resource.substr(auth::kRoleGroupPrefix.size());
-  return acl == membership_acl(acl.principal, role) ? role : "";
 }
 
 // ALL is stored as single operations, so that one of them can be revoked. The Read of UPDATE may also be that of SELECT, so
@@ -98,7 +77,7 @@ std::set<int8_t> operations_of(const sql::AccessChange& change) {
   return operations;
 }
 
-// Whether `operation` on the object also needs that on its topic. Nothing else is granted there: the topic may be another team's.
+// Whether an ACL for `operation` on the name of the object also needs one on its topic.
 bool reaches_topic(const sql::Object& object, int8_t operation) {
   if (object.topic.empty() || object.topic == object.name) return false;
   return object.kind == sql::ObjectKind::kTable ? operation == kAclRead || operation == kAclWrite
@@ -116,16 +95,25 @@ std::string first_quoted_names(const Names& names) {
   return text;
 }
 
-Error namesake_error(std::string_view kind, const std::string& name, std::string_view prefix) {
-  return query_error(SqlState::kObjectNotInPrerequisiteState,
-                     fmt::format("the privileges would also apply to the {} \"{}\", because ACLs refer to names", kind, name),
-                     fmt::format("Rename or remove one of the two, or grant the privileges on {}{} too.", prefix, name));
+using EntriesByResource = std::map<std::string, const ObjectEntry*>;
+
+EntriesByResource entries_by_resource(const Objects& objects) {
+  EntriesByResource entries;
+  for (const ObjectEntry& entry : objects.file.objects) entries.emplace(resource_of(entry), &entry);
+  return entries;
+}
+
+// Null unless the ACL is a privilege of an existing object.
+const ObjectEntry* entry_of_acl(const AclBinding& acl, const EntriesByResource& entries) {
+  const auto found =
+      acl.resource_type == kAclTopic && acl.pattern_type == kAclLiteral ? entries.find(acl.resource) : entries.end();
+  return found == entries.end() ? nullptr : found->second;
 }
 
 class GrantPlanner {
  public:
-  GrantPlanner(const sql::AccessChange& change, const Acls& acls, const sql::Catalog& catalog)
-      : change_(change), acls_(acls), catalog_(catalog), operations_(operations_of(change)) {}
+  GrantPlanner(const sql::AccessChange& change, const Acls& acls, const Objects& objects)
+      : change_(change), acls_(acls), objects_(objects), operations_(operations_of(change)) {}
 
   Result<void> create_or_drop_role(const std::string& role) {
     const bool creates = change_.action == AccessAction::kCreateRole;
@@ -157,10 +145,17 @@ class GrantPlanner {
       return fail(query_error(SqlState::kWrongObjectType, "a group cannot have privileges",
                               "Grant them to a role, and the role to the group."));
     }
+    if (change_.target == AccessTarget::kObjects && name.starts_with(sql::kTopicsSchema)) {
+      for (const int8_t operation : operations_)
+        apply(allowing(grantee.text(), operation, name.substr(sql::kTopicsSchema.size())));
+      return {};
+    }
+    const ObjectEntry* const entry = objects_.entry(change_.target == AccessTarget::kObjects ? name : sql::schema_prefix(name));
+    if (entry == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("\"{}\" no longer exists", name));
     if (change_.target == AccessTarget::kObjects)
-      change_object(name, grantee.text());
+      change_object(*entry, grantee.text());
     else
-      change_schema(sql::schema_prefix(name), grantee.text());
+      change_schema(*entry, grantee.text());
     return {};
   }
 
@@ -175,7 +170,7 @@ class GrantPlanner {
       for (const std::string& topic : {object->topic, object->dead_letter_topic, object->late_topic}) foreign.erase(topic);
       if (reaches_topic(*object, kAclRead) && !object->topic.starts_with(prefix)) outside.insert(object->name);
     }
-    if (!foreign.empty())
+    if (!foreign.empty() && change_.target == AccessTarget::kSchemas)
       append_warning(plan_.notices, fmt::format("the privileges also cover these topics, which begin with \"{}\": {}", prefix,
                                                 first_quoted_names(foreign)));
     if (!outside.empty() && operations_.contains(kAclRead))
@@ -192,21 +187,16 @@ class GrantPlanner {
                                               name));
   }
 
-  // An ACL applies to the relation, the functions and the topic of its name alike.
-  Result<void> check_namesakes(const Names& topics) const {
-    const auto is_named = [&](const std::string& name) { return std::ranges::contains(change_.names, name); };
-    for (const AclBinding& acl : plan_.added) {
-      const std::string& name = acl.resource;
-      const bool means_topic =
-          is_named(std::string(sql::kTopicsSchema) + name) || std::ranges::any_of(change_.names, [&](const std::string& named) {
-            const sql::ObjectPtr object = catalog_.find(named);
-            return object != nullptr && object->topic == name;
-          });
-      const sql::ObjectPtr object = catalog_.find(name);
-      if (object != nullptr && object->kind != sql::ObjectKind::kSchema && !is_named(name) &&
-          !(means_topic && object->topic == name))
-        return fail(namesake_error(name_of(object->kind), name, ""));
-      if (!means_topic && topics.contains(name)) return fail(namesake_error("topic", name, sql::kTopicsSchema));
+  // An ACL on a topic applies to the relation and the functions of its name too.
+  Result<void> check_namesakes() const {
+    for (const ObjectEntry& entry : objects_.file.objects) {
+      const std::string topic = fmt::format("{}{}", sql::kTopicsSchema, sql::without_parameter_types(entry.name));
+      if (!is_opened_by_name(entry.kind) || !std::ranges::contains(change_.names, topic)) continue;
+      if (std::ranges::contains(change_.names, entry.name)) continue;
+      return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                              fmt::format("the privileges would also apply to the {} \"{}\", because ACLs refer to names",
+                                          name_of(entry.kind), entry.name),
+                              fmt::format("Rename or remove one of the two, or grant the privileges on {} too.", entry.name)));
     }
     return {};
   }
@@ -224,23 +214,33 @@ class GrantPlanner {
     if (acls_.contains(acl) != grants) (grants ? plan_.added : plan_.removed).insert(std::move(acl));
   }
 
-  void change_object(const std::string& name, const std::string& principal) {
-    const bool is_topic = name.starts_with(sql::kTopicsSchema);
-    const std::string resource(is_topic ? std::string_view(name).substr(sql::kTopicsSchema.size())
-                                        : sql::without_parameter_types(name));
-    const sql::ObjectPtr object = is_topic ? nullptr : catalog_.find(name);
+  void change_object(const ObjectEntry& entry, const std::string& principal) {
     for (const int8_t operation : operations_) {
-      apply(allowing(principal, operation, resource));
-      if (object == nullptr || !reaches_topic(*object, operation)) continue;
-      apply(*of_topics_.insert(allowing(principal, operation, object->topic)).first);
+      apply(allowing(principal, operation, resource_of(entry)));
+      if (change_.action == AccessAction::kRevoke) revoke_acl_on_name(*catalog_.find(entry.name), principal, operation);
     }
   }
 
-  void change_schema(const std::string& prefix, const std::string& principal) {
-    for (const int8_t operation : operations_) apply(allowing(principal, operation, prefix, kAclPrefixed));
-    if (change_.action == AccessAction::kRevoke && change_.target == AccessTarget::kTablesInSchemas) {
+  // It would confer the privilege too, together with one on the object's topic.
+  void revoke_acl_on_name(const sql::Object& object, const std::string& principal, int8_t operation) {
+    const AclBinding on_name = allowing(principal, operation, std::string(sql::without_parameter_types(object.name)));
+    if (!acls_.contains(on_name)) return;
+    apply(on_name);
+    if (reaches_topic(object, operation)) apply(*of_topics_.insert(allowing(principal, operation, object.topic)).first);
+  }
+
+  // The privileges on the schema itself are those on its prefix, which includes topics. REVOKE removes both kinds.
+  void change_schema(const ObjectEntry& schema, const std::string& principal) {
+    const std::string& prefix = schema.name;
+    const bool revokes = change_.action == AccessAction::kRevoke;
+    const bool is_on_tables = change_.target == AccessTarget::kTablesInSchemas;
+    for (const int8_t operation : operations_) {
+      if (revokes || is_on_tables) apply(allowing(principal, operation, resource_of(schema)));
+      if (revokes || !is_on_tables) apply(allowing(principal, operation, prefix, kAclPrefixed));
+    }
+    if (revokes && is_on_tables) {
       for (const sql::ObjectPtr& object : catalog_.objects_in(prefix.substr(0, prefix.size() - 1))) {
-        if (object->kind != sql::ObjectKind::kFunction) change_object(object->name, principal);
+        if (object->kind != sql::ObjectKind::kFunction) change_object(*objects_.entry(object->name), principal);
       }
     }
     if (!operations_.contains(kAclDelete)) return;
@@ -263,7 +263,8 @@ class GrantPlanner {
 
   const sql::AccessChange& change_;
   const Acls& acls_;
-  const sql::Catalog& catalog_;
+  const Objects& objects_;
+  const sql::Catalog& catalog_ = objects_.catalog;
   const std::set<int8_t> operations_;
   Acls of_topics_;  // those that concern the topic of a named relation
   GrantPlan plan_;
@@ -286,7 +287,8 @@ std::vector<SampledRow> role_rows(const Acls& acls) {
   return rows;
 }
 
-std::vector<SampledRow> grant_rows(const Acls& acls) {
+std::vector<SampledRow> grant_rows(const Acls& acls, const Objects& objects) {
+  const EntriesByResource entries = entries_by_resource(objects);
   std::vector<std::reference_wrapper<const AclBinding>> grants;
   for (const AclBinding& acl : acls) {
     if (role_of_acl(acl).empty()) grants.emplace_back(acl);
@@ -296,7 +298,10 @@ std::vector<SampledRow> grant_rows(const Acls& acls) {
   for (const AclBinding& acl : grants) {
     const auth::Principal grantee = auth::Principal::parse(acl.principal);
     SampledRow& row = rows.emplace_back().text(ascii_lower(grantee.type)).text(grantee.name);
-    row.text(acl_code_name(kAclResourceNames, acl.resource_type)).text(acl.resource).boolean(acl.pattern_type == kAclPrefixed);
+    if (const ObjectEntry* const entry = entry_of_acl(acl, entries))
+      row.text(name_of(entry->kind)).text(entry->name).boolean(entry->kind == sql::ObjectKind::kSchema);
+    else
+      row.text(acl_code_name(kAclResourceNames, acl.resource_type)).text(acl.resource).boolean(acl.pattern_type == kAclPrefixed);
     row.text(acl_code_name(kAclOperationNames, acl.operation))
         .text(acl.permission == kAclAllow ? "allow" : "deny")
         .text(acl.host);
@@ -311,8 +316,8 @@ bool has_role(const Acls& acls, const std::string& role) {
 }
 
 Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std::vector<auth::Principal>& grantees,
-                                     const Acls& acls, const sql::Catalog& catalog, const Names& topics) {
-  GrantPlanner planner(change, acls, catalog);
+                                     const Acls& acls, const Objects& objects, const Names& topics) {
+  GrantPlanner planner(change, acls, objects);
   const bool is_about_roles = change.target == AccessTarget::kRoles;
   for (const std::string& name : change.names) {
     if (grantees.empty()) WEIR_CHECK(planner.create_or_drop_role(name));
@@ -324,44 +329,26 @@ Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std:
     else
       planner.explain_schema(name, topics);
   }
-  if (change.target == AccessTarget::kObjects) WEIR_CHECK(planner.check_namesakes(topics));
+  if (change.target == AccessTarget::kObjects && change.action == AccessAction::kGrant) WEIR_CHECK(planner.check_namesakes());
   return planner.take();
 }
 
-Names relations_opened_by(const GrantPlan& plan, const Acls& acls, const sql::Catalog& catalog) {
-  Names opened;
-  const auto open = [&](this const auto& self, const std::string& name) -> void {
-    const sql::ObjectPtr object = catalog.find(name);
-    if (object != nullptr && opened.insert(name).second) std::ranges::for_each(object->reads, self);
-  };
-  Names joined;  // the roles that get a member
-  for (const AclBinding& acl : plan.added) joined.insert(role_principal(role_of_acl(acl)).text());
-  Acls gained = plan.added;
-  gained.insert_range(acls | std::views::filter([&](const AclBinding& acl) { return joined.contains(acl.principal); }));
-  for (const AclBinding& acl : gained) {
-    if (acl.resource_type != kAclTopic || acl.permission != kAclAllow) continue;
-    if (acl.operation != kAclRead && acl.operation != kAclAll) continue;
-    if (acl.pattern_type == kAclLiteral) {
-      open(acl.resource);
-      continue;
-    }
-    for (const sql::ObjectPtr& object : catalog.objects_in(acl.resource.substr(0, acl.resource.size() - 1))) open(object->name);
-  }
-  return opened;
-}
-
-std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const sql::Catalog& catalog) {
-  std::vector<sql::RoleFacts::Grant> grants;
+std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const Objects& objects) {
+  const EntriesByResource entries = entries_by_resource(objects);
+  std::set<std::tuple<std::string, std::string, sql::Privilege>> found;
   for (const AclBinding& acl : acls) {
     const bool reads = acl.operation == kAclRead;
     if (acl != allowing(acl.principal, reads ? kAclRead : kAclWrite, acl.resource)) continue;
-    const sql::ObjectPtr object = catalog.find(acl.resource);
+    const ObjectEntry* const entry = entry_of_acl(acl, entries);
+    const sql::ObjectPtr object = objects.catalog.find(entry != nullptr ? entry->name : acl.resource);
     if (object == nullptr) continue;
-    if (reaches_topic(*object, acl.operation) && !acls.contains(allowing(acl.principal, acl.operation, object->topic))) continue;
+    const bool needs_topic = entry == nullptr && reaches_topic(*object, acl.operation);
+    if (needs_topic && !acls.contains(allowing(acl.principal, acl.operation, object->topic))) continue;
     const std::string grantee = auth::Principal::parse(acl.principal).name;
-    grants.push_back(
-        {grantee == "*" ? "PUBLIC" : grantee, acl.resource, reads ? sql::Privilege::kSelect : sql::Privilege::kInsert});
+    found.emplace(grantee == "*" ? "PUBLIC" : grantee, object->name, reads ? sql::Privilege::kSelect : sql::Privilege::kInsert);
   }
+  std::vector<sql::RoleFacts::Grant> grants;
+  for (const auto& [grantee, object, privilege] : found) grants.push_back({grantee, object, privilege});
   return grants;
 }
 
@@ -378,9 +365,9 @@ columnar::Schema access_columns(const sql::AccessChange& show) {
            {"host", {kText}}}};
 }
 
-ViewRows access_rows(const sql::AccessChange& show, const Acls& acls) {
+ViewRows access_rows(const sql::AccessChange& show, const Acls& acls, const Objects& objects) {
   ViewRows rows{.schema = access_columns(show), .key = {}, .rows = {}, .frontier = {}};
-  for (SampledRow& row : show.action == AccessAction::kShowRoles ? role_rows(acls) : grant_rows(acls))
+  for (SampledRow& row : show.action == AccessAction::kShowRoles ? role_rows(acls) : grant_rows(acls, objects))
     add_listed_row(std::move(row), rows);
   return rows;
 }

@@ -8,6 +8,7 @@
 
 #include "weir/base/topic_name.h"
 #include "weir/client/admin.h"
+#include "weir/engine/catalog/acl_set.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/sql/parser/lexer.h"
@@ -79,6 +80,14 @@ std::vector<sql::Statement> drops_and_tables_in(const sql::SourceText& text) {
       found.push_back(std::move(**next));
   }
   return found;
+}
+
+// A generated name is never used again.
+Task<Result<void>> delete_topic_acls(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  const client::AclFilter filter{.resource_type = kAclTopic, .resource = std::move(topic), .pattern_type = kAclLiteral};
+  WEIR_CO_TRY(const std::vector<client::AclBinding> acls, co_await client::describe_acls(*cluster, filter, patience));
+  if (!acls.empty()) WEIR_CO_CHECK(co_await client::delete_acls(*cluster, std::vector(1, filter), patience));
+  co_return Result<void>();
 }
 
 }  // namespace
@@ -211,6 +220,7 @@ Task<void> DefaultTopics::delete_unused(runtime::StopToken stopping) {
     const Result<void> done = co_await admin.delete_topic(topic.name, patience);
     if (done || done.error().code() == ErrorCode::kUnknownTopicOrPartition) {
       deleted_.insert(topic.name);
+      if (context_.options.authorizer != nullptr) (void)co_await delete_topic_acls(&context_.cluster, topic.name, patience);
       continue;
     }
     if (!stopping.stop_requested())

@@ -8,6 +8,12 @@
 
 namespace weir::engine {
 
+// --- access_json.cc ---
+// The stored form of ObjectEntry::identity and earlier_readers.
+
+void write_access_fields(const ObjectEntry& entry, codec::JsonWriter& json);
+void parse_access_fields(const codec::JsonValue& object, ObjectEntry& entry);
+
 // --- resolution_json.cc ---
 // The stored form of a resolution: the field "resolution" of an object or a statement (docs/formats/sql-objects.md).
 

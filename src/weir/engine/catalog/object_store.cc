@@ -1,5 +1,7 @@
 #include "weir/engine/catalog/object_store.h"
 
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
@@ -105,6 +107,7 @@ void ObjectStore::set_unauthorized(Unauthorized unauthorized) {
     if (unauthorized.contains(saved.name) || unauthorized_.contains(saved.name)) changed_jobs_.insert(saved.job);
   }
   unauthorized_ = std::move(unauthorized);
+  context_.owner_check.unauthorized = {std::from_range, unauthorized_ | std::views::keys};
 }
 
 void ObjectStore::replace(Objects next) {

@@ -201,6 +201,7 @@ std::string entry_text(const ObjectEntry& entry) {
   json.field("job", entry.job).field("since", entry.since_us).field("planner", entry.planner);
   if (!entry.owner.empty()) json.field("owner", entry.owner).field("host", entry.host);
   if (!entry.user.is_zero()) json.field("user", fmt::format("{}", entry.user));
+  write_access_fields(entry, json);
   if (!entry.origin.empty()) json.field("origin", entry.origin);
   if (entry.load) json.field(entry.load->is_live ? "live_schema" : "isolated_schema", entry.load->schema);
   write_resolution(entry.resolution, json);
@@ -277,6 +278,7 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
     WEIR_TRY(entry.pause, parse_pause(*pause));
   }
   WEIR_CHECK(parse_acknowledgements(member_or_null(object, "acknowledgements"), entry.acknowledgements));
+  parse_access_fields(object, entry);
   return parse_version_fields(object, entry);
 }
 

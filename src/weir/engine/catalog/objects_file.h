@@ -85,6 +85,7 @@ struct StateHistory {
   std::vector<TopicOffsets> first = {};        // where it began to read
   std::vector<TopicOffsets> lookup_ends = {};  // where the tables of its lookups ended at that time
   int64_t edited_us = 0;                       // the last edit that applied only from then on; 0 if there was none
+  std::vector<TopicOffsets> table_ends = {};   // it omits the records that were superseded before these offsets
   friend bool operator==(const StateHistory&, const StateHistory&) = default;
 };
 
@@ -139,7 +140,11 @@ struct ObjectEntry {
   bool has_lost_state = false;               // weir tier restore has brought it back, and it has not been rebuilt since
   std::optional<sql::SchemaLoad> load = {};  // how it was loaded
   int64_t resent_us = 0;                     // the time of its last RESEND, or 0; its job may have applied it
+  std::string identity = {};                 // names it in ACLs, and is never reused; if empty, `name` does
+  // Set while a view serves rows that an edit is about to replace: the principals that could read it before the edit.
+  std::optional<std::vector<std::string>> earlier_readers = {};
 
+  const std::string& identity_or_name() const { return identity.empty() ? name : identity; }
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }
   bool is_view() const { return kind == sql::ObjectKind::kMaterializedView; }

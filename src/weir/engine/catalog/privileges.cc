@@ -1,9 +1,12 @@
 #include "weir/engine/catalog/privileges.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/object_identity.h"
+#include "weir/engine/query_error.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/system_views.h"
@@ -71,19 +74,22 @@ std::optional<uint64_t> Privileges::expire_caches() {
   return access;
 }
 
-Task<std::vector<bool>> Privileges::are_allowed(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required) {
+Task<std::vector<bool>> Privileges::are_allowed(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required,
+                                                const Objects* objects) {
   const std::optional<uint64_t> access = expire_caches();
   std::vector<bool> may;
-  std::vector<RequiredPrivilege> unknown;
+  std::vector<AclCheck> unknown;
   std::vector<std::pair<size_t, std::string>> places;  // of `unknown`, in `may` and in the cache
   std::string key = caller->cache_key() + ' ';
   const size_t caller_bytes = key.size();
-  for (const RequiredPrivilege& one : *required) {
+  for (const RequiredPrivilege& privilege : *required) {
+    AclCheck one = acl_check_of(privilege, objects != nullptr ? *objects : store_.objects());
     key.erase(caller_bytes).append({static_cast<char>(one.permission), one.is_on_cluster ? 'c' : 't'}).append(one.name);
+    for (const std::string& resource : one.privileges) key.append(1, '\0').append(resource);
     const auto found = decisions_.find(key);
     may.push_back(found != decisions_.end() && found->second);
     if (found != decisions_.end()) continue;
-    unknown.push_back(one);
+    unknown.push_back(std::move(one));
     places.emplace_back(may.size() - 1, key);
   }
   if (unknown.empty()) co_return may;
@@ -98,15 +104,40 @@ Task<std::vector<bool>> Privileges::are_allowed(const auth::Caller* caller, cons
   co_return may;
 }
 
-Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names) {
-  if (!is_restricted(*caller) || names.empty()) co_return Names(names.begin(), names.end());
-  std::vector<RequiredPrivilege> required;
-  for (const std::string& name : names) required.push_back({permission, name});
-  const std::vector<bool> may = co_await are_allowed(caller, &required);
+Task<Names> Privileges::granted(const auth::Caller* caller, std::vector<RequiredPrivilege> required) {
+  std::vector<bool> may(required.size(), true);
+  if (is_restricted(*caller)) may = co_await are_allowed(caller, &required);
   Names found;
-  for (size_t i = 0; i < names.size(); ++i) {
-    if (may[i]) found.insert(std::move(names[i]));
+  for (size_t i = 0; i < required.size(); ++i) {
+    if (may[i]) found.insert(std::move(required[i].name));
   }
+  co_return found;
+}
+
+Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names) {
+  const auto on_name = [permission](const std::string& name) { return on_object(permission, name); };
+  return granted(caller, {std::from_range, names | std::views::transform(on_name)});
+}
+
+Task<Names> Privileges::allowed_topics(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> topics) {
+  const auto on_topic = [permission](const std::string& topic) { return RequiredPrivilege{permission, topic}; };
+  return granted(caller, {std::from_range, topics | std::views::transform(on_topic)});
+}
+
+Task<VisibleObjects> Privileges::all_allowed(const auth::Caller* caller, auth::Permission permission) {
+  std::vector<RequiredPrivilege> objects;
+  std::vector<RequiredPrivilege> topics;
+  for (const auto& [name, object] : store_.objects().catalog.all()) {
+    objects.push_back(on_object(permission, name));
+    for (const auto& source : object->topics) topics.push_back({permission, source->topic});
+    const bool is_relation = object->kind != sql::ObjectKind::kSink;
+    topics.push_back({.permission = permission, .name = object->topic, .object = is_relation ? name : ""});
+    for (const std::string& topic : {object->dead_letter_topic, object->late_topic}) topics.push_back({permission, topic});
+  }
+  std::erase_if(topics, [](const RequiredPrivilege& one) { return one.name.empty(); });
+  VisibleObjects found;
+  found.describable = co_await granted(caller, std::move(objects));
+  found.topics = co_await granted(caller, std::move(topics));
   co_return found;
 }
 
@@ -140,12 +171,34 @@ Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<R
   if (!is_restricted(*caller) || required.empty()) co_return Result<void>();
   const std::vector<bool> may = co_await are_allowed(caller, &required);
   const auto missing = std::ranges::find(may, false);
-  if (missing == may.end()) co_return Result<void>();
+  if (missing == may.end()) co_return co_await check_earlier_readers(caller, &required);
   co_return fail(permission_denied(*caller, required[static_cast<size_t>(missing - may.begin())]));
 }
 
+// Whoever has granted the permission since the edit means the new definition.
+Task<Result<void>> Privileges::check_earlier_readers(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required) {
+  const auto is_caller = [&](const std::string& reader) {
+    const auth::Principal principal = auth::Principal::parse(reader);
+    if (principal.type == auth::kGroup) return std::ranges::contains(caller->principal.groups, principal.name);
+    return reader == "User:*" || reader == caller->principal.text();
+  };
+  const auto view = std::ranges::find_if(*required, [&](const RequiredPrivilege& one) {
+    const ObjectEntry* const entry = one.permission == auth::Permission::kRead ? store_.objects().entry(one.object) : nullptr;
+    return entry != nullptr && entry->earlier_readers && std::ranges::none_of(*entry->earlier_readers, is_caller);
+  });
+  if (view == required->end()) co_return Result<void>();
+  const bool is_administrator = co_await context_.options.authorizer->may_alter_cluster(*caller);
+  if (is_administrator) co_return Result<void>();
+  co_return fail(
+      query_error(SqlState::kObjectNotInPrerequisiteState,
+                  fmt::format("view \"{}\" still has the rows of a previous definition, which {} was not allowed to read",
+                              view->name, caller->principal.text()),
+                  "Try again when the new definition has caught up. A paused view must be resumed first."));
+}
+
 Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
-  VisibleObjects visible{.is_unrestricted = !is_restricted(*caller)};
+  VisibleObjects visible = co_await all_allowed(caller, auth::Permission::kDescribe);
+  visible.is_unrestricted = !is_restricted(*caller);
   std::vector<std::string> outputs;
   const std::string name = caller->principal.text();
   const Names identities = co_await identities_of(caller);
@@ -158,7 +211,6 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
     if (entry.kind == sql::ObjectKind::kAlert || entry.kind == sql::ObjectKind::kSink) outputs.push_back(entry.name);
   }
   visible.alterable = co_await allowed(caller, auth::Permission::kAlter, std::move(outputs));
-  visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
   // Every user sees the schemas, as in PostgreSQL, and the names and columns of the system views.
   for (const auto& [reader, object] : store_.objects().catalog.all()) {
     if (object->kind == sql::ObjectKind::kSchema) visible.describable.insert(reader);
@@ -218,21 +270,36 @@ Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* caller) {
 }
 
 // The error is the same whether or not the topic exists, so that it does not reveal a hidden topic.
-Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
+Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* prepared, std::string generated,
+                                            const auth::Caller* caller) {
   for (const sql::Prepared& one : *prepared) {
     const sql::ObjectPtr object = sql::object_of(one);
     if (object == nullptr || one.is_skipped) continue;
-    const bool has_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink ||
-                           object->source_connector != nullptr || !object->parent.empty();
-    const std::vector<std::string> topics{has_topic ? object->topic : "", object->dead_letter_topic, object->late_topic};
+    const bool creates_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink ||
+                               object->source_connector != nullptr || !object->parent.empty();
+    const sql::ObjectPtr old = store_.objects().catalog.find(object->name);
+    const bool is_relation = object->kind != sql::ObjectKind::kSink && !object->topic.empty();
+    const bool keeps_topic = old != nullptr && old->kind == object->kind && old->topic == object->topic;
+    const bool owns_topic = is_relation && (keeps_topic || object->topic == generated);
+    const std::vector<std::string> topics{creates_topic ? object->topic : "", object->dead_letter_topic, object->late_topic};
+    bool has_new_topic = false;
     for (const std::string& topic : topics) {
       if (topic.empty()) continue;
       const client::Patience patience = context_.patience(kTopicLookupTimeout);
       WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await context_.cluster.refresh({topic}, patience));
-      const Names may =
-          co_await allowed(caller, existing.empty() ? auth::Permission::kCreate : auth::Permission::kDescribe, {topic});
+      has_new_topic = has_new_topic || (topic == object->topic && existing.empty());
+      std::vector<RequiredPrivilege> required(
+          1, {existing.empty() ? auth::Permission::kCreate : auth::Permission::kDescribe, topic});
+      if (owns_topic && topic == object->topic) required.front().object = object->name;
+      const Names may = co_await granted(caller, std::move(required));
       if (may.empty()) co_return fail(permission_denied(*caller, {auth::Permission::kCreate, topic}));
     }
+    if (!is_relation || owns_topic) continue;
+    // The privileges of the relation, or of its schema, extend to the topic from now on.
+    std::vector<RequiredPrivilege> required;
+    if (old != nullptr || !has_new_topic) required.push_back({auth::Permission::kRead, object->topic});
+    if (old != nullptr && object->kind == sql::ObjectKind::kTable) required.push_back({auth::Permission::kWrite, object->topic});
+    WEIR_CO_CHECK(co_await require(caller, std::move(required)));
   }
   co_return Result<void>();
 }
@@ -262,7 +329,7 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
     const auth::Caller caller = caller_of({owned.first->owner, owned.first->host, owned.first->user});
     const std::optional<Uuid> current_id = co_await context_.options.authorizer->user_id(caller.principal);
     const bool user_exists = is_same_user(owned.first->user, current_id);
-    const std::vector<bool> may = co_await are_allowed(&caller, &owned.required);
+    const std::vector<bool> may = co_await are_allowed(&caller, &owned.required, objects);
     for (size_t i = 0; i < may.size(); ++i) {
       if (!user_exists && caller.principal.type == auth::kRole) {
         pause(owned.objects[i],

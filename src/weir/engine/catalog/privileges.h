@@ -25,17 +25,22 @@ class Privileges {
   // Increases whenever the objects or the caller's permissions change; nullopt if that is unknown. The results of the calls below
   // hold for as long as it has the value that it had before them. Any thread may call it.
   std::optional<uint64_t> version(const auth::Caller& caller) const;
-  // The subset of `names` on which the caller has `permission`.
+  // Those of the objects `names` on which the caller has `permission`.
   Task<Names> allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names);
-  // Errors: kTopicAuthorizationFailed, for the first permission that is missing.
+  Task<Names> allowed_topics(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> topics);
+  // The objects, and the topics that they mention, on which the caller has `permission`. The other members are empty.
+  Task<VisibleObjects> all_allowed(const auth::Caller* caller, auth::Permission permission);
+  // Errors: kTopicAuthorizationFailed, for the first permission that is missing; 55000 for a view that is being replaced, if the
+  // caller could not read it before.
   Task<Result<void>> require(const auth::Caller* caller, std::vector<RequiredPrivilege> required);
   Task<VisibleObjects> visible_objects(const auth::Caller* caller);
   // Those of the objects `names` whose inputs the caller may see.
   Task<Names> with_visible_inputs(const auth::Caller* caller, Names names);
   // The catalog as the caller may see it.
   Task<sql::Catalog> catalog_for(const auth::Caller* caller);
-  // Whether the caller may create the topics that `prepared` needs, and describe those that exist.
-  Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
+  // Whether the caller may create the topics that `prepared` needs, and use those that exist. `generated` is a topic
+  // that Weir has made for these statements, or empty.
+  Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, std::string generated, const auth::Caller* caller);
   // Null without an authorizer.
   Task<std::shared_ptr<const sql::RoleFacts>> roles_of(const auth::Caller* caller);
   // The caller and its roles, in the form of ObjectEntry::owner.
@@ -55,8 +60,12 @@ class Privileges {
   Task<Unauthorized> unauthorized_objects(const Objects* objects = nullptr);
 
  private:
-  // Authorizer::are_allowed(), with a cache.
-  Task<std::vector<bool>> are_allowed(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required);
+  // Authorizer::are_allowed(), with a cache. The names are those of `objects`, by default of the store.
+  Task<std::vector<bool>> are_allowed(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required,
+                                      const Objects* objects = nullptr);
+  // The names of those that the caller has.
+  Task<Names> granted(const auth::Caller* caller, std::vector<RequiredPrivilege> required);
+  Task<Result<void>> check_earlier_readers(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required);
   // Sets Object::denial in `visible`, which is a part of `all`.
   Task<sql::Catalog> with_denials(const auth::Caller* caller, sql::Catalog visible, sql::Catalog all);
   // Empties the caches that are outdated or too large. Returns the version of the authorizer.

@@ -37,6 +37,7 @@ void rename_in_file(ObjectsFile& file, const std::string& from, const std::strin
     rename_in_recipe(entry.recipe, from, to, schema);
     if (entry.previous) rename_in_recipe(entry.previous->recipe, from, to, schema);
     if (entry.name != from) continue;
+    entry.identity = entry.identity_or_name();
     entry.name = to;
     // The file could no longer define it, and would drop it.
     if (const std::string prefix = entry.load ? sql::schema_prefix(entry.load->schema) : "";

@@ -6,11 +6,14 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/default_topics.h"
+#include "weir/engine/catalog/definitions.h"
 #include "weir/engine/catalog/objects_file.h"
 #include "weir/registry/call.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/endpoint.h"
 #include "weir/sql/function_name.h"
+#include "weir/sql/parser/print.h"
+#include "weir/sql/replayed_source.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/system_views.h"
 #include "weir/sql/table_alteration.h"
@@ -40,7 +43,16 @@ std::string_view verb_of(Permission permission) {
   WEIR_UNREACHABLE(static_cast<int>(permission));
 }
 
-// The suffix with the `weir acl allow` command. Empty if a name would need quoting in a shell.
+// Empty unless a privilege of SQL confers it.
+std::string grant_clause(const RequiredPrivilege& privilege) {
+  if (privilege.is_for_history) return fmt::format("SELECT ON {}{}", sql::kTopicsSchema, sql::print_quoted_name(privilege.name));
+  if (privilege.object != privilege.name) return "";
+  const bool is_function = sql::without_parameter_types(privilege.name) != privilege.name;
+  if (privilege.permission == Permission::kRead) return (is_function ? "EXECUTE ON FUNCTION " : "SELECT ON ") + privilege.name;
+  return privilege.permission == Permission::kWrite ? "INSERT ON " + privilege.name : "";
+}
+
+// The suffix with the statement or the command that grants the privilege. Empty if a name would need quoting in a shell.
 std::string remedy(const auth::Principal& principal, const RequiredPrivilege& privilege) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
   const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
@@ -49,6 +61,8 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   if (privilege.is_on_cluster)
     return fmt::format("; to grant the permission, run: weir acl allow {} {} cluster", principal.name,
                        verb_of(privilege.permission));
+  if (const std::string clause = grant_clause(privilege); !clause.empty())
+    return fmt::format("; to grant the permission, run: GRANT {} TO USER {}", clause, sql::print_quoted_name(principal.name));
   // A generated name differs in each attempt, and the name of a schema is the prefix of its objects.
   const std::string_view prefix = name.ends_with('.') ? std::string_view(name) : generated_topic_prefix(privilege.name);
   return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
@@ -65,14 +79,42 @@ bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::str
          std::ranges::find(views, object->reads.front()) != views.end();
 }
 
+bool has_upsert(const streams::PlanNode& plan) {
+  return plan.kind == streams::PlanNode::Kind::kUpsert ||
+         std::ranges::any_of(plan.inputs, [](const streams::PlanPtr& input) { return has_upsert(*input); });
+}
+
+// Null unless the statement runs an ad hoc query.
+streams::PlanPtr query_plan_of(const sql::Prepared& statement) {
+  if (const auto* const query = std::get_if<sql::SelectRows>(&statement.what)) return query->plan;
+  if (const auto* const analyzed = std::get_if<sql::AnalyzeQuery>(&statement.what)) return analyzed->query.plan;
+  if (const auto* const subscription = std::get_if<sql::Subscribe>(&statement.what)) return subscription->plan;
+  const auto* const rows = std::get_if<sql::InsertRows>(&statement.what);
+  return rows != nullptr && rows->query ? rows->query->plan : nullptr;
+}
+
 // A list of privileges without duplicates.
 class PrivilegeList {
  public:
   explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
 
-  void add(Permission permission, const std::string& name, const std::string& via_object = {}, bool is_on_cluster = false) {
-    const RequiredPrivilege privilege{permission, name, via_object == name ? std::string() : via_object, is_on_cluster};
-    if (std::ranges::find(required_, privilege) == required_.end()) required_.push_back(privilege);
+  void add(RequiredPrivilege privilege) {
+    if (privilege.via_object == privilege.name) privilege.via_object.clear();
+    if (!std::ranges::contains(required_, privilege)) required_.push_back(std::move(privilege));
+  }
+  // On an object.
+  void add(Permission permission, const std::string& name, const std::string& via_object = {}) {
+    add({.permission = permission, .name = name, .via_object = via_object, .object = name});
+  }
+  // On a topic, for which no privilege of an object suffices.
+  void add_topic(Permission permission, const std::string& topic, const std::string& via_object = {}) {
+    add({permission, topic, via_object});
+  }
+  void add_topic_of(Permission permission, const sql::Object& relation, const std::string& via_object = {}) {
+    add({.permission = permission, .name = relation.topic, .via_object = via_object, .object = relation.name});
+  }
+  void add_cluster(Permission permission, const std::string& name, const std::string& via_object = {}) {
+    add({.permission = permission, .name = name, .via_object = via_object, .is_on_cluster = true});
   }
 
   void read(const std::vector<std::string>& names, const std::string& via_object = {}) {
@@ -80,14 +122,14 @@ class PrivilegeList {
       const sql::ObjectPtr object = catalog_.find(name);
       // The catalog lacks the topics that stored queries name.
       if (name.starts_with(sql::kTopicsSchema)) {
-        add(Permission::kRead, object != nullptr ? object->topic : name.substr(sql::kTopicsSchema.size()), via_object);
+        add_topic(Permission::kRead, object != nullptr ? object->topic : name.substr(sql::kTopicsSchema.size()), via_object);
         continue;
       }
-      if (sql::is_system_view(catalog_, name) && !sql::is_firing_view(name)) add(Permission::kDescribe, name, via_object, true);
+      if (sql::is_system_view(catalog_, name) && !sql::is_firing_view(name)) add_cluster(Permission::kDescribe, name, via_object);
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);
-      if (is_backed_by_topic(*object)) add(Permission::kRead, object->topic, from);
+      if (is_backed_by_topic(*object)) add_topic_of(Permission::kRead, *object, from);
       // Each plain view and function is expanded only once.
       if ((object->kind == ObjectKind::kView || object->kind == ObjectKind::kFunction) && followed_.insert(name).second)
         read(object->reads, from);
@@ -101,20 +143,41 @@ class PrivilegeList {
       const sql::ObjectPtr object = catalog_.find(name);
       if (object != nullptr && !is_backed_by_topic(*object) && replayed_.insert(name).second)
         read_history(object->reads, via_object.empty() ? name : via_object);
+      add_earlier_rows(name);
     }
+  }
+
+  // Call these after read(), so that an error names no hidden topic.
+  void add_earlier_rows(const std::string& name) {
+    const sql::ObjectPtr relation = catalog_.find(name);
+    if (relation == nullptr || !is_backed_by_topic(*relation) || relation->plan == nullptr) return;
+    if (name.starts_with(sql::kTopicsSchema) || sql::is_append_only(*relation->plan, catalog_)) return;
+    add({.permission = Permission::kRead, .name = relation->topic, .is_for_history = true});
+  }
+  void add_earlier_rows(const streams::PlanPtr& plan) {
+    for (const std::string& name : plan == nullptr ? Names() : relations_with_history(*plan)) add_earlier_rows(name);
+  }
+  // A job omits the superseded records of a key. Without a key it replays all changes.
+  void add_replayed_rows(const sql::Object& object) {
+    if (object.logical_plan == nullptr) return;
+    add_earlier_rows(object.logical_plan);
+    visit_steps_once(*object.logical_plan, [&](const streams::PlanNode& step) {
+      const sql::ObjectPtr source = step.kind == streams::PlanNode::Kind::kSource ? catalog_.find(step.name) : nullptr;
+      if (source != nullptr && source->plan != nullptr && !has_upsert(*source->plan)) add_earlier_rows(step.name);
+    });
   }
 
   // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
   void add_dependencies(const sql::Object& object) {
     if (object.endpoint != nullptr) {
-      for (const RequiredPrivilege& one : required_privileges({*object.endpoint->statement}, catalog_))
-        add(one.permission, one.name, one.via_object, one.is_on_cluster);
+      for (const RequiredPrivilege& one : required_privileges({*object.endpoint->statement}, catalog_)) add(one);
       return;
     }
     read(object.reads);
+    add_replayed_rows(object);
     add_stored_firings(object);
     add_source_topics(object);
-    if (object.kind == ObjectKind::kSink && !object.topic.empty()) add(Permission::kWrite, object.topic);
+    if (object.kind == ObjectKind::kSink && !object.topic.empty()) add_topic(Permission::kWrite, object.topic);
     add_dead_letters(object);
   }
 
@@ -123,7 +186,7 @@ class PrivilegeList {
     const bool has_job =
         object.kind == ObjectKind::kMaterializedView || object.kind == ObjectKind::kSink || object.kind == ObjectKind::kAlert;
     if (!has_job || !sql::reads_firings(catalog_, object.reads, sql::ReadDepth::kInlined)) return;
-    add(Permission::kRead, std::string(kEveryAlert));
+    add_topic(Permission::kRead, std::string(kEveryAlert));
     for (const auto& [name, other] : catalog_.all()) {
       if (other->kind == ObjectKind::kAlert) add(Permission::kRead, name, object.name);
     }
@@ -131,20 +194,21 @@ class PrivilegeList {
 
   void add_source_topics(const sql::Object& object) {
     if (object.kind != ObjectKind::kSource) return;
-    if (is_backed_by_topic(object)) add(Permission::kRead, object.topic);
+    const bool copies_records = !object.dead_letter_topic.empty() || !object.late_topic.empty();  // see add_dead_letters()
+    if (is_backed_by_topic(object) && !copies_records) add_topic_of(Permission::kRead, object);
     if (object.source_connector == nullptr) return;
-    if (is_backed_by_topic(object)) add(Permission::kWrite, object.topic);
+    if (is_backed_by_topic(object)) add_topic(Permission::kWrite, object.topic);
     for (const auto& [name, table] : catalog_.all()) {
-      if (table->parent == object.name) add(Permission::kWrite, table->topic);
+      if (table->parent == object.name) add_topic(Permission::kWrite, table->topic);
     }
   }
 
-  // Dead letters are copies of the records, so the owner of a table must also be allowed to read them.
+  // Dead letters are copies of the records, so the owner of a table or a source must also be allowed to read them.
   void add_dead_letters(const sql::Object& object) {
     for (const std::string& topic : {object.dead_letter_topic, object.late_topic}) {
       if (topic.empty()) continue;
-      if (object.kind == ObjectKind::kTable) add(Permission::kRead, object.topic);
-      add(Permission::kWrite, topic);
+      if (is_backed_by_topic(object)) add_topic(Permission::kRead, object.topic);
+      add_topic(Permission::kWrite, topic);
     }
   }
 
@@ -152,18 +216,18 @@ class PrivilegeList {
   void add_subjects(const streams::SinkDefinition& sink) {
     if (sink.encoder == nullptr || !sink.encoder->format().registry.url.empty()) return;
     for (const streams::SubjectSchema* const part : {&sink.encoder->key_schema(), &sink.encoder->value_schema()}) {
-      if (part->schema != nullptr) add(Permission::kWrite, std::string(registry::topic_of_subject(part->subject)));
+      if (part->schema != nullptr) add_topic(Permission::kWrite, std::string(registry::topic_of_subject(part->subject)));
     }
   }
 
   void write(const sql::Object& table) {
     add(Permission::kWrite, table.name);
-    add(Permission::kWrite, table.topic, table.name);
+    add_topic_of(Permission::kWrite, table, table.name);
   }
 
   void copy(const sql::Object& from, const sql::Object& to) {
     add(Permission::kRead, from.name);
-    add(Permission::kRead, from.topic, from.name);
+    add_topic_of(Permission::kRead, from, from.name);
     write(from);
     write(to);
   }
@@ -195,12 +259,12 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
       if (!one.is_skipped && made->endpoint != nullptr) {
         required.add_dependencies(*made);
-        if (made->endpoint->access == sql::Endpoint::Access::kPublic) required.add(Permission::kAlter, made->name, {}, true);
+        if (made->endpoint->access == sql::Endpoint::Access::kPublic) required.add_cluster(Permission::kAlter, made->name);
         continue;  // it need not read the table that it inserts into
       }
       if (!one.is_skipped) required.add_source_topics(*made);
       if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
-        required.add(Permission::kWrite, made->topic);
+        required.add_topic(Permission::kWrite, made->topic);
       if (!one.is_skipped) required.add_stored_firings(*made);
       if (!one.is_skipped) required.add_dead_letters(*made);
       if (const auto* const sink = std::get_if<sql::CreateSink>(&one.what)) required.add_subjects(sink->sink);
@@ -211,7 +275,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
         if (one.is_implicit && all.find(name) != nullptr && all.find(name)->kind == ObjectKind::kIndex) continue;
         if (!is_index_of_one_of(all.find(name), drop->names)) required.add(Permission::kDelete, name);
         if (const sql::ObjectPtr table = all.find(name); table != nullptr && !table->parent.empty())
-          required.add(Permission::kDelete, table->topic, name);
+          required.add_topic(Permission::kDelete, table->topic, name);
       }
       for (const std::string& name : drop->absent)
         required.add(Permission::kDelete, name);  // otherwise IF EXISTS would reveal hidden objects
@@ -255,6 +319,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       required.read_history(one.reads);
     }
     required.read(one.reads);
+    required.add_earlier_rows(query_plan_of(one));
+    if (const sql::ObjectPtr made = sql::object_of(one); made != nullptr && !one.is_skipped) required.add_replayed_rows(*made);
   }
   return required.take();
 }
@@ -271,6 +337,18 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
   return required.take();
 }
 
+Names relations_with_history(const streams::PlanNode& plan) {
+  Names names;
+  visit_steps_once(plan, [&](const streams::PlanNode& step) {
+    if (const sql::LeafName leaf = sql::parse_leaf_name(step.name); leaf.as_of_us) names.emplace(leaf.relation);
+    if (!step.temporal || step.temporal->kind != streams::TemporalMatch::Kind::kVersion) return;
+    visit_steps_once(*step.inputs[1], [&](const streams::PlanNode& input) {
+      if (input.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(input.name).relation);
+    });
+  });
+  return names;
+}
+
 void add_function_privileges(const std::vector<sql::Prepared>& prepared, const std::vector<ObjectEntry>& removed,
                              const sql::Catalog& before, const sql::Catalog& after, std::vector<RequiredPrivilege>& required) {
   const auto add_dependents = [&](const std::string& name) {
@@ -279,8 +357,8 @@ void add_function_privileges(const std::vector<sql::Prepared>& prepared, const s
     if (old == nullptr || (now != nullptr && old->text == now->text)) return;
     for (const std::string& dependent : after.dependents(name)) {
       if (before.find(dependent) == nullptr || after.find(dependent)->kind == sql::ObjectKind::kIndex) continue;
-      required.push_back({auth::Permission::kCreate, dependent});
-      required.push_back({auth::Permission::kDelete, dependent});
+      required.push_back(on_object(Permission::kCreate, dependent));
+      required.push_back(on_object(Permission::kDelete, dependent));
     }
   };
   for (const sql::Prepared& one : prepared) {
@@ -313,6 +391,11 @@ Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& pri
             fmt::format("permission denied: {} is not authorized to read all alerts, which a stored query over their firings "
                         "requires; grant read on topic '*'",
                         principal)};
+  }
+  if (privilege.is_for_history) {
+    return {ErrorCode::kTopicAuthorizationFailed,
+            fmt::format("permission denied for the earlier rows of a table: {} is not authorized to read its topic \"{}\"{}",
+                        principal, privilege.name, remedy(caller.principal, privilege))};
   }
   if (!privilege.via_object.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,

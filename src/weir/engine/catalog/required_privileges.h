@@ -11,12 +11,14 @@
 // - INSERT: WRITE. UPDATE and DELETE read the rows, so they require READ too.
 //
 // A source, a table or a plain view is only a name for a topic or a query, so the privilege is also required on what it names.
+// The privileges of a relation confer that on its topic, but only for its current rows.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "weir/engine/authorizer.h"
+#include "weir/engine/catalog/visible_objects.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::engine {
@@ -29,6 +31,9 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
 std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog);
 // The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
+
+// The sources that the plan reads as of an earlier time.
+Names relations_with_history(const streams::PlanNode& plan);
 
 // A changed function changes the rows of its dependents, which run with their owners' permissions. It therefore requires the
 // privileges to replace them. `removed` are the objects of the previous version of a file.

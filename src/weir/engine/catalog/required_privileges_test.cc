@@ -111,7 +111,7 @@ TEST(RequiredPrivileges, each_statement_requires_its_privileges) {
 // table, a hint or an error can reveal such a name.
 TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
   const sql::Catalog all = catalog_of(kObjects);
-  const VisibleObjects visible{.describable = {"total", "both_of_them", "notes"}};
+  const VisibleObjects visible{.describable = {"total", "both_of_them", "notes"}, .topics = {"notes"}};
   sql::Catalog filtered = visible.filter(all);
   EXPECT_EQ(filtered.all().size(), 3U);
   for (const auto& [name, object] : filtered.all()) {
@@ -125,7 +125,8 @@ TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
   ASSERT_FALSE(asked);
   EXPECT_EQ(asked.error().message().find("\"paid\""), std::string::npos) << asked.error().message();
   EXPECT_FALSE((VisibleObjects{.describable = {"total", "paid"}}.can_see_dependencies(*all.find("total"), all)));
-  EXPECT_TRUE((VisibleObjects{.describable = {"total", "paid", "shop.payments"}}.can_see_dependencies(*all.find("total"), all)));
+  EXPECT_TRUE((VisibleObjects{.describable = {"total", "paid"}, .topics = {"shop.payments"}}.can_see_dependencies(
+      *all.find("total"), all)));
 }
 
 // Property: the definition of an alert, which may contain API keys, is visible only to its owner and to users who may alter it.
@@ -133,7 +134,7 @@ TEST(RequiredPrivileges, hidden_objects_leave_no_trace) {
 TEST(RequiredPrivileges, alert_definitions_are_hidden) {
   const sql::Catalog all = catalog_of(std::string(kObjects) + R"(
     CREATE ALERT calls AS SELECT n FROM total WHERE n > 5 NOTIFY webhook(url => 'https://crm.example', header_x_api_key => 'key');)");
-  const Names known{"calls", "total", "paid", "shop.payments"};
+  const Names known{"calls", "total", "paid"};
   EXPECT_EQ((VisibleObjects{.describable = known}.filter(all).find("calls")->text.find("key")), std::string::npos);
   EXPECT_NE((VisibleObjects{.describable = known, .own = {"calls"}}.filter(all).find("calls")->text.find("'key'")),
             std::string::npos);
@@ -172,7 +173,7 @@ TEST(VisibleObjects, as_of_does_not_reveal_a_hidden_view) {
   const sql::Catalog all = catalog_of(
       fmt::format("{} CREATE VIEW dearer AS SELECT * FROM dear; CREATE MATERIALIZED VIEW m AS SELECT id FROM dearer", kObjects));
   const auto replay_error_for = [&](const Names& describable) {
-    sql::Catalog catalog = VisibleObjects{.describable = describable}.filter(all);
+    sql::Catalog catalog = VisibleObjects{.describable = describable, .topics = {"orders"}}.filter(all);
     const auto prepared = sql::prepare("EXPLAIN SELECT * FROM m AS OF '2026-01-01'", catalog);
     return prepared ? std::string() : std::string(prepared.error().message());
   };

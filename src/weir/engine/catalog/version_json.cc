@@ -56,6 +56,7 @@ void write_version_fields(const ObjectEntry& entry, codec::JsonWriter& json) {
     if (entry.history.edited_us != 0) json.field("edited", entry.history.edited_us);
     write_topic_offsets("first", entry.history.first, json);
     write_topic_offsets("lookup_ends", entry.history.lookup_ends, json);
+    write_topic_offsets("table_ends", entry.history.table_ends, json);
     json.end_object();
   }
   if (entry.is_continued) json.field("continued", true);
@@ -72,7 +73,8 @@ Result<void> parse_version_fields(const codec::JsonValue& object, ObjectEntry& e
   entry.history = {.built_us = member_or_null(history, "built").whole.value_or(0),
                    .first = parse_topic_offsets(member_or_null(history, "first")),
                    .lookup_ends = parse_topic_offsets(member_or_null(history, "lookup_ends")),
-                   .edited_us = member_or_null(history, "edited").whole.value_or(0)};
+                   .edited_us = member_or_null(history, "edited").whole.value_or(0),
+                   .table_ends = parse_topic_offsets(member_or_null(history, "table_ends"))};
   entry.is_continued = member_or_null(object, "continued").flag;
   const codec::JsonValue* const frozen = object.field("frozen");
   if (frozen == nullptr) return {};

@@ -12,14 +12,16 @@
 namespace weir::engine {
 namespace {
 
+bool is_describable(const std::string& relation, const VisibleObjects& visible) {
+  if (!relation.starts_with(sql::kTopicsSchema)) return visible.describable.contains(relation);
+  return visible.topics.contains(relation.substr(sql::kTopicsSchema.size()));
+}
+
 // Whether the object's definition names only what the user may describe.
 bool names_only(const sql::Object& object, const VisibleObjects& visible) {
   if (object.is_invalid) return visible.is_unrestricted;
-  const Names& describable = visible.describable;
-  const bool is_topic_known = object.topic.empty() || describable.contains(object.topic);
-  return is_topic_known && std::ranges::all_of(object.reads, [&](const std::string& name) {
-           return describable.contains(name.starts_with(sql::kTopicsSchema) ? name.substr(sql::kTopicsSchema.size()) : name);
-         });
+  return (object.topic.empty() || visible.topics.contains(object.topic)) &&
+         std::ranges::all_of(object.reads, [&](const std::string& name) { return is_describable(name, visible); });
 }
 
 using DependencyVisibility = std::map<const sql::Object*, bool>;
@@ -42,8 +44,8 @@ bool are_dependencies_visible(const VisibleObjects& visible, const sql::Object& 
 
 bool VisibleObjects::can_see_definition(const sql::Object& object) const {
   if (own.contains(object.name)) return true;
-  if (!object.dead_letter_topic.empty() && !describable.contains(object.dead_letter_topic)) return false;
-  if (!object.late_topic.empty() && !describable.contains(object.late_topic)) return false;
+  if (!object.dead_letter_topic.empty() && !topics.contains(object.dead_letter_topic)) return false;
+  if (!object.late_topic.empty() && !topics.contains(object.late_topic)) return false;
   // No topic stands for the receiver of these, and the errors of a sink may quote its rows.
   const bool sends_outside = object.kind == sql::ObjectKind::kAlert ||
                              (object.kind == sql::ObjectKind::kSink && object.topic.empty() && object.dead_letter_topic.empty());
@@ -57,10 +59,7 @@ bool VisibleObjects::can_see_dependencies(const sql::Object& object, const sql::
   return are_dependencies_visible(*this, object, catalog, known);
 }
 
-bool VisibleObjects::can_see_source(const std::string& name) const {
-  return own.contains(name) ||
-         describable.contains(name.starts_with(sql::kTopicsSchema) ? name.substr(sql::kTopicsSchema.size()) : name);
-}
+bool VisibleObjects::can_see_source(const std::string& name) const { return own.contains(name) || is_describable(name, *this); }
 
 sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
   sql::Catalog filtered = catalog;
@@ -81,25 +80,13 @@ sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
       redacted->reads.clear();
       redacted->calls = nullptr;
       // A write needs the table's topic, also if only its dead-letter topic is hidden.
-      if (object->kind != sql::ObjectKind::kTable || !describable.contains(object->topic)) redacted->topic.clear();
+      if (object->kind != sql::ObjectKind::kTable || !topics.contains(object->topic)) redacted->topic.clear();
       redacted->dead_letter_topic.clear();
       redacted->late_topic.clear();
     }
     filtered.add(std::move(redacted));
   }
   return filtered;
-}
-
-std::vector<std::string> names_in(const sql::Catalog& catalog) {
-  Names names;
-  for (const auto& [name, object] : catalog.all()) {
-    names.insert(name);
-    for (const auto& topic : object->topics) names.insert(topic->topic);
-    if (!object->topic.empty()) names.insert(object->topic);
-    if (!object->dead_letter_topic.empty()) names.insert(object->dead_letter_topic);
-    if (!object->late_topic.empty()) names.insert(object->late_topic);
-  }
-  return {names.begin(), names.end()};
 }
 
 }  // namespace weir::engine

@@ -12,7 +12,8 @@ namespace weir::engine {
 using Names = std::set<std::string, std::less<>>;
 
 struct VisibleObjects {
-  Names describable;             // objects and topics that the user may describe
+  Names describable;             // objects that the user may describe
+  Names topics = {};             // topics that the user may describe, possibly only as those of its relations
   Names own = {};                // the user's own objects, whose definitions are always visible
   Names alterable = {};          // alerts and sinks that the user may alter; a URL may contain an API key
   bool is_unrestricted = false;  // otherwise the unknown inputs of an invalid object count as hidden
@@ -26,8 +27,5 @@ struct VisibleObjects {
   // The catalog without hidden objects, and with hidden definitions redacted.
   sql::Catalog filter(const sql::Catalog& catalog) const;
 };
-
-// All objects and topics that `catalog` mentions.
-std::vector<std::string> names_in(const sql::Catalog& catalog);
 
 }  // namespace weir::engine

@@ -161,7 +161,7 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
     co_return fail(ErrorCode::kNotFound,
                    redirects.contains(name) ? redirects[name] : fmt::format("dashboard \"{}\" does not exist", name));
   }
-  WEIR_CO_CHECK(co_await privileges_.require(caller, {{auth::Permission::kRead, name}}));
+  WEIR_CO_CHECK(co_await privileges_.require(caller, std::vector(1, on_object(auth::Permission::kRead, name))));
   reading->shows_sql = !reading->object->text.starts_with("--");  // see VisibleObjects::filter
   if (const ObjectEntry* const entry = store_.objects().entry(name)) reading->unit = entry->unit;
   if (reading->object->dashboard != nullptr) co_return Result<void>();

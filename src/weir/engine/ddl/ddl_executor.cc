@@ -8,6 +8,8 @@
 
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
+#include "weir/engine/access/acl_upkeep.h"
+#include "weir/engine/catalog/object_identity.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
@@ -33,7 +35,6 @@
 namespace weir::engine {
 namespace {
 
-constexpr Duration kOwnerCheck = 1s;
 constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
@@ -125,7 +126,8 @@ Error redacted_plan_error(const Error& error) {
 
 // Prepares and authorizes the text against the catalog that the caller may see, so that no error reveals a hidden object.
 Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const RemainingObjects* rest,
-                                                                   const auth::Caller* caller, const Request* request) {
+                                                                   const auth::Caller* caller, const Request* request,
+                                                                   const TopicSwitch* topic) {
   sql::Catalog known = co_await privileges_.catalog_for(caller);
   for (const ObjectEntry& entry : rest->removed) known.remove(entry.name);
   known.set_resolutions(rest->catalog.resolutions());
@@ -135,12 +137,12 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
   add_function_privileges(prepared, rest->removed, store_.objects().catalog, known, required);
   for (const ObjectEntry& entry : rest->removed) {
     const sql::ObjectPtr again = known.find(entry.name);
-    if (again == nullptr || again->text != entry.sql) required.push_back({auth::Permission::kDelete, entry.name});
+    if (again == nullptr || again->text != entry.sql) required.push_back(on_object(auth::Permission::kDelete, entry.name));
     const sql::ObjectPtr old = store_.objects().catalog.find(entry.name);
     if (again == nullptr && !old->parent.empty()) required.push_back({auth::Permission::kDelete, old->topic, entry.name});
   }
   WEIR_CO_CHECK(co_await privileges_.require(caller, std::move(required)));
-  WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, caller));
+  WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, topic->generated, caller));
   co_return prepared;
 }
 
@@ -154,7 +156,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
   topic->configure(rest->catalog, *request);
   std::vector<sql::Prepared> seen;
   if (is_restricted) {
-    WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller, request));
+    WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller, request, topic));
   }
   const sql::Catalog whole = is_restricted ? rest->catalog : sql::Catalog();
   Result<std::vector<sql::Prepared>> prepared = co_await resolver_.prepare(*sql, &rest->catalog, caller, request);
@@ -271,6 +273,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(co_await apply_warning_statements(warnings, &text.prepared, &rest.file, &text.results));
   if (topic.replaced != nullptr) add_table_switch(store_.objects(), *topic.replaced, topic.keeps_rows, edit);
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
+  if (!defined.empty()) assign_identities(store_.objects(), defined, edit, context_.env.random.word(), rest.file);
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());
   if (!plan) {
     Names affected = defined;
@@ -318,7 +321,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
   if (options.new_alerts != nullptr) *options.new_alerts = new_notifying_alerts(*plan);
+  WEIR_CO_TRY(AclChanges acls, co_await plan_acl_changes(&context_, &store_.objects(), &plan->next, caller, options.accepts));
   if (options.dry_run) co_return std::move(text.results);
+  WEIR_CO_CHECK(co_await add_acls(&context_, std::move(acls.added)));
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warnings));
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
   WEIR_CO_CHECK(co_await store_.lock_directory());
@@ -334,6 +339,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   const Result<void> applied = co_await deployment_->apply(change);
   indexes_.update(deployment_->jobs());
   WEIR_CO_CHECK(applied);
+  co_await remove_ended_privileges(&context_, std::move(acls.removed));
   co_return std::move(text.results);
 }
 
@@ -369,7 +375,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
     text->results[i].warnings = rename_warnings(store_.objects(), plan->next, std::get<sql::RenameObject>(text->prepared[i].what),
                                                 context_.options.authorizer != nullptr);
   }
+  WEIR_CO_TRY(AclChanges acls, co_await plan_acl_changes(&context_, &store_.objects(), &plan->next, caller, options->accepts));
   if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
+  WEIR_CO_CHECK(co_await add_acls(&context_, std::move(acls.added)));
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
   WEIR_CO_CHECK(co_await offset_groups_.prepare_renames(&*plan));
   WEIR_CO_CHECK(co_await deployment_->rename(&*plan));
@@ -447,6 +455,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
   WEIR_CO_TRY(auto turn, co_await context_.query_pool.ddl_turns().acquire(&context_.env.executor, user, stop));
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
   co_await selector_.before_change();
+  co_await owners_.check_after_acl_change();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
   turn.reset();
   const bool has_changed_readers = offset_groups_.end_change();
@@ -460,17 +469,12 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   co_await selector_.maintain(stopping);
   co_await deployment_->update_hold();
   const bool is_changeable = deployment_->check_changeable().has_value();
+  co_await owners_.check();
   if (is_changeable) co_await supervisor_.check();
   if (is_changeable) offset_groups_.check();
   indexes_.update(deployment_->jobs());
   if (is_changeable) co_await table_retention_.check(stopping);
   if (is_changeable) co_await default_topics_.delete_unused(stopping);
-  if (is_changeable && context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
-    Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
-    const Result<void> split = co_await deployment_->set_unauthorized(std::move(unauthorized));
-    if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());
-    next_owner_check_ = context_.env.executor.now() + kOwnerCheck;
-  }
   co_await deployment_->maintain(stopping);
   lock_.release();
 }

@@ -18,6 +18,7 @@
 #include "weir/engine/job/deployment.h"
 #include "weir/engine/job/job_supervisor.h"
 #include "weir/engine/job/offset_groups.h"
+#include "weir/engine/job/owner_watch.h"
 #include "weir/engine/table/table_retention.h"
 #include "weir/runtime/semaphore.h"
 
@@ -58,7 +59,8 @@ class DdlExecutor {
   Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller,
                                        const Request* request, const TopicSwitch* topic);
   Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const RemainingObjects* rest,
-                                                        const auth::Caller* caller, const Request* request);
+                                                        const auth::Caller* caller, const Request* request,
+                                                        const TopicSwitch* topic);
   // Adds the earlier statements to a text that is a REVERT. Returns the saved versions to restore.
   Task<Result<VersionIds>> expand_revert(const std::string* sql, CheckedText* text, RemainingObjects* rest,
                                          const ExecuteOptions* options, const auth::Caller* caller);
@@ -79,7 +81,7 @@ class DdlExecutor {
   TableRetention table_retention_{context_, store_};
   DefaultTopics default_topics_{context_, store_};
   runtime::Semaphore& lock_ = store_.ddl_lock();
-  MonoTime next_owner_check_;
+  OwnerWatch owners_{context_, privileges_, deployment_};
   IndexUpdater indexes_{store_};
 };
 

@@ -54,8 +54,8 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
       continue;
     }
     const bool is_repeated = !wanted->is_refresh && unchanged.contains(wanted->statement);
-    std::vector<RequiredPrivilege> required{{auth::Permission::kCreate, wanted->object}};
-    if (wanted->is_refresh || is_repeated) required.push_back({auth::Permission::kDelete, wanted->object});
+    std::vector<RequiredPrivilege> required{on_object(auth::Permission::kCreate, wanted->object)};
+    if (wanted->is_refresh || is_repeated) required.push_back(on_object(auth::Permission::kDelete, wanted->object));
     for (const std::string& topic : wanted->topics)
       required.push_back({auth::Permission::kRead, topic, wanted->is_refresh ? wanted->object : ""});
     if (wanted->format != nullptr) add_subject_privileges(*wanted->format, auth::Permission::kDescribe, required);

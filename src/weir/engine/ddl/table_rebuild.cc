@@ -8,6 +8,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
+#include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statement_rewrite.h"
@@ -52,8 +53,10 @@ Task<Result<StatementResults>> create_table_as(TableRebuild* engine, PreparedQue
   rows.table = table.object;
   const RowTopic topic{
       .name = table.source.topic, .has_key = !table.source.key.empty(), .keeps_all_rows = true, .partitions = table.partitions};
-  std::vector<RequiredPrivilege> required(1, {auth::Permission::kWrite, topic.name});
+  std::vector<RequiredPrivilege> required(
+      1, {.permission = auth::Permission::kWrite, .name = topic.name, .object = table.object->name});
   WEIR_CO_CHECK(co_await engine->privileges.require(&queries->caller, std::move(required)));
+  if (!generated.empty()) WEIR_CO_CHECK(co_await copy_denials(&engine->context, Names{table.object->name}, generated));
   const Result<void> made =
       co_await create_topic(&engine->context.cluster, topic, engine->context.patience(kRebuiltTopicTimeMax));
   if (!made && made.error().code() == ErrorCode::kTopicAlreadyExists) {

@@ -6,6 +6,7 @@
 
 #include "weir/client/admin.h"
 #include "weir/client/produce.h"
+#include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/sql/names/resolved_text.h"
@@ -65,6 +66,8 @@ Task<Result<std::vector<StatementResult>>> copy_and_switch(TableRebuild* engine,
   const std::string& old_topic = topic.replaced->topic;
   WEIR_CO_TRY(const std::shared_ptr<const void> lock, co_await engine->queries.writer().lock(old_topic, request.stop.token()));
   WEIR_CO_TRY(topic.rewrite->copied, co_await committed_extent(context, old_topic, request.stop.token()));
+  Names denied{topic.replaced->name, old_topic};
+  WEIR_CO_CHECK(co_await copy_denials(context, std::move(denied), topic.generated));
   WEIR_CO_CHECK(co_await create_rewritten_topic(context, topic.rewrite));
   WEIR_CO_CHECK(co_await copy_table_rows(context, &engine->queries, &*topic.rewrite->altered, &options));
   WEIR_CO_TRY(std::vector<StatementResult> results,

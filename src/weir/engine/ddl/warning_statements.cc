@@ -40,7 +40,7 @@ Task<Result<Warnings>> change_warning(const WarningChange* change, const std::ve
   const auth::Caller* const caller = change->caller;
   const Names alterable = co_await change->privileges.allowed(caller, auth::Permission::kAlter, objects);
   if (alterable.empty()) {
-    std::vector<RequiredPrivilege> required{{auth::Permission::kAlter, objects.front()}};
+    std::vector<RequiredPrivilege> required{on_object(auth::Permission::kAlter, objects.front())};
     WEIR_CO_CHECK(co_await change->privileges.require(caller, std::move(required)));
   }
   const std::string user = caller->is_owner || caller->principal.is_anonymous() ? "" : caller->principal.name;

@@ -99,7 +99,7 @@ Task<Result<ServedEndpointPtr>> EndpointService::find(std::string name, bool is_
 }
 
 Task<Result<void>> EndpointService::authorize(auth::Caller user, std::string name, bool is_insert) {
-  std::vector<RequiredPrivilege> required{{is_insert ? auth::Permission::kWrite : auth::Permission::kRead, std::move(name)}};
+  std::vector<RequiredPrivilege> required{on_object(is_insert ? auth::Permission::kWrite : auth::Permission::kRead, name)};
   co_return co_await privileges_.require(&user, std::move(required));
 }
 

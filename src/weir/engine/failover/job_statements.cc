@@ -83,7 +83,7 @@ Task<Result<std::string>> move_job(Failover* failover, const JobManager* jobs, P
     const Names known = co_await privileges->allowed(&request->caller, auth::Permission::kDescribe, unit.objects);
     if (known.empty() && move->object.empty()) co_return fail(unknown_job_error(job_workload(move->job)));
     std::vector<RequiredPrivilege> required;
-    for (const std::string& name : known) required.push_back({auth::Permission::kAlter, name});
+    for (const std::string& name : known) required.push_back(on_object(auth::Permission::kAlter, name));
     WEIR_CO_CHECK(co_await privileges->require(&request->caller, std::move(required)));
     if (known.size() < Names(unit.objects.begin(), unit.objects.end()).size()) {
       co_return fail(ErrorCode::kTopicAuthorizationFailed,

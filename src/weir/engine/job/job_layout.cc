@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/engine/catalog/required_privileges.h"
 
 namespace weir::engine {
 namespace {
@@ -180,6 +181,8 @@ void add_first_offsets(const StateHistory& history, StateHistory& job) {
 void add_member(JobSpec& spec, const JobMember& member) {
   const std::string& name = member.entry->name;
   if (!member.is_previous) add_first_offsets(member.entry->history, spec.history);
+  if (!member.is_previous) spec.history.table_ends.append_range(member.entry->history.table_ends);
+  spec.has_owner = spec.has_owner || !member.entry->owner.empty();
   if (member.is_paused()) {
     const Pause& pause = *member.entry->pause;
     spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});
@@ -214,6 +217,18 @@ bool needs_other_version(const Objects& objects, uint64_t id, const JobSpec& job
 }
 
 }  // namespace
+
+std::vector<TopicOffsets> table_ends_of(const JobSpec& job) {
+  std::vector<TopicOffsets> ends = job.history.table_ends;
+  for (const DataflowDefinition& dataflow : job.dataflows) {
+    const Names versioned = relations_with_history(*dataflow.plan());
+    for (const streams::SourceDefinition& source : dataflow.sources) {
+      if (versioned.contains(source.name))
+        std::erase_if(ends, [&](const TopicOffsets& one) { return one.topic == source.topic; });
+    }
+  }
+  return ends;
+}
 
 std::vector<TopicOffsets> first_offsets_of(const JobSpec& job, const Recoveries& recoveries) {
   const auto is_later = [&](const Recovery& recovery) { return recovery.began_at * 1000 >= job.history.built_us; };

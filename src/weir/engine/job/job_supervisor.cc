@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/object_identity.h"
 #include "weir/engine/catalog/saved_versions.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/source/error_policy.h"
@@ -86,8 +87,10 @@ std::optional<Objects> JobSupervisor::next_objects() {
       isolate_failure(id, *job, changed());
   }
   for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (!entry.previous && !entry.pause) continue;
+    if (!entry.previous && !entry.pause && !entry.earlier_readers) continue;
     if (!jobs_.jobs().contains(entry.job)) continue;  // another node supervises it
+    if (entry.earlier_readers && !serves_replaced_rows(store_.objects(), entry.name))
+      changed().entry(entry.name)->earlier_readers.reset();
     if (entry.previous && is_replacement_ready(entry.job)) changed().entry(entry.name)->previous.reset();
     if (can_resume(entry)) {
       context_.env.log.info("{} \"{}\" resumed: {}", name_of(entry.kind), entry.name,

@@ -96,11 +96,20 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
                               .reader_level = [&context] { return context.member_support().state_level; }};
   options.snapshots = &context.snapshots;
   options.planted = context.options.planted;
+  if (context.options.authorizer != nullptr) options.is_suspended = [this] { return may_lack_permissions(); };
   if (!inputs_.is_empty()) options.inputs = &inputs_;
   job_ = std::make_unique<streams::Job>(context.env, context.cluster, spec_.sources, std::move(made), std::move(options));
 }
 
 RunningJob::~RunningJob() = default;
+
+// A record that is written after a REVOKE must not reach the objects that the next check pauses.
+bool RunningJob::may_lack_permissions() const {
+  const OwnerCheck& check = context_.owner_check;
+  if (!spec_.has_owner || !check.version) return false;
+  const auto is_unauthorized = [&](const DataflowDefinition& dataflow) { return check.unauthorized.contains(dataflow.name); };
+  return check.version != context_.options.authorizer->version() || std::ranges::any_of(spec_.dataflows, is_unauthorized);
+}
 
 Task<Result<void>> RunningJob::open(runtime::StopToken stop, streams::ReusedState reused) {
   if (spec_.dataflows.empty()) co_return Result<void>();
@@ -144,6 +153,7 @@ void RunningJob::start() {
   is_started_ = true;
   for (const TopicOffsets& first : first_offsets_of(spec_, context_.connectors.recoveries()))
     job_->set_first_offsets(first.topic, first.id, first.offsets);
+  for (const TopicOffsets& ends : table_ends_of(spec_)) job_->set_table_ends(ends.topic, ends.id, ends.offsets);
   job_->set_resume_requests(spec_.resumes);
   for (const auto& [name, request] : spec_.resumes) {
     if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) sink->set_resume_id(request.id);
@@ -278,6 +288,7 @@ void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
 }
 
 void RunningJob::update_options(const JobSpec& wanted) {
+  spec_.has_owner = wanted.has_owner;
   late_writers_.set_view_readers(wanted);
   for (const DataflowDefinition& dataflow : wanted.dataflows) {
     if (alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name))

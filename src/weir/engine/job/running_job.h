@@ -139,6 +139,7 @@ class RunningJob {
 
  private:
   static Task<void> run_job(RunningJob* self);
+  bool may_lack_permissions() const;
   void follow_recoveries();
   void on_published();
   void update_caught_up();

@@ -63,6 +63,8 @@ size_t input_named(const QueryRun& query, const std::string& name) {
   return static_cast<size_t>(std::ranges::find(query.inputs(), name) - query.inputs().begin());
 }
 
+bool is_access_statement(const sql::Prepared& one) { return std::holds_alternative<sql::AccessChange>(one.what); }
+
 }  // namespace
 
 Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters,
@@ -123,7 +125,7 @@ Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(st
 // Runs before the topic is read. A topic that the caller may not describe is reported as nonexistent.
 Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* caller) {
   if (!privileges_.is_restricted(*caller)) co_return Result<void>();
-  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, {topic});
+  const Names known = co_await privileges_.allowed_topics(caller, auth::Permission::kDescribe, {topic});
   if (known.empty()) co_return fail(co_await no_such_topic(topic, caller));
   co_return co_await privileges_.require(caller, {{auth::Permission::kRead, topic}});
 }
@@ -134,7 +136,7 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* c
   if (!topics) co_return topics.error();
   std::vector<std::string> names;
   for (const client::TopicPtr& one : *topics) names.push_back(one->name);
-  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
+  const Names known = co_await privileges_.allowed_topics(caller, auth::Permission::kDescribe, std::move(names));
   co_return TopicColumns::unknown_topic_error(topic, {known.begin(), known.end()});
 }
 
@@ -148,7 +150,8 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
   } else if (std::ranges::any_of(queries->statements, writes_rows)) {
     WEIR_CO_CHECK(co_await deployment_->require_current(queries->request->stop.token()));
     is_outdated = deployment_->revision() != revision;
-  } else if (std::ranges::any_of(queries->statements, lists_objects)) {
+  } else if (std::ranges::any_of(queries->statements, lists_objects) ||
+             std::ranges::any_of(queries->statements, is_access_statement)) {
     co_await deployment_->refresh();
     is_outdated = deployment_->revision() != revision;
   }
@@ -184,16 +187,15 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries_once(std::string sql
   const auto is_query = [](const sql::Prepared& one) {
     return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what) ||
            std::holds_alternative<sql::RefreshView>(one.what) || std::holds_alternative<sql::TestAlert>(one.what) ||
-           is_job_statement(one) || std::holds_alternative<sql::AccessChange>(one.what);
+           is_job_statement(one) || is_access_statement(one);
   };
   if (catalog.roles() != nullptr || !caller->principal.is_anonymous())
     queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
   if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
-  const auto is_access = [](const sql::Prepared& one) { return std::holds_alternative<sql::AccessChange>(one.what); };
-  co_return fail(
-      SqlState::kFeatureNotSupported,
-      fmt::format("cannot mix DDL with statements {}; send them separately",
-                  std::ranges::any_of(queries.statements, is_access) ? "for roles and privileges" : "that read or write rows"));
+  co_return fail(SqlState::kFeatureNotSupported,
+                 fmt::format("cannot mix DDL with statements {}; send them separately",
+                             std::ranges::any_of(queries.statements, is_access_statement) ? "for roles and privileges"
+                                                                                          : "that read or write rows"));
 }
 
 Task<Result<void>> QueryService::authorize(RequestPtr request) {

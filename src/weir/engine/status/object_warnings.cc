@@ -251,8 +251,7 @@ Task<std::vector<std::vector<Warning>>> ObjectWarnings::each(std::vector<Warning
   VisibleObjects visible;
   if (std::ranges::any_of(subjects, lacks_input)) visible = co_await privileges_.visible_objects(caller);
   // Otherwise owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
-  VisibleObjects readable;
-  readable.describable = co_await privileges_.allowed(caller, auth::Permission::kRead, names_in(store_.objects().catalog));
+  const VisibleObjects readable = co_await privileges_.all_allowed(caller, auth::Permission::kRead);
   const sql::Catalog& catalog = store_.objects().catalog;
   for (size_t i = 0; i < subjects.size(); ++i) {
     if (found[i].empty()) continue;

@@ -54,7 +54,7 @@ Task<std::string> with_versions(const DeploymentStatus* deployment, Privileges* 
   std::vector<streams::EditOffset> offsets = deployment->report(name).value_or(ObjectReport()).edit_offsets;
   std::vector<std::string> topics;
   for (const streams::EditOffset& edit : offsets) topics.push_back(edit.topic);
-  const Names visible = co_await privileges->allowed(caller, auth::Permission::kDescribe, std::move(topics));
+  const Names visible = co_await privileges->allowed_topics(caller, auth::Permission::kDescribe, std::move(topics));
   std::erase_if(offsets, [&](const streams::EditOffset& edit) { return !visible.contains(edit.topic); });
 
   const Objects& objects = deployment->objects();

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/auth/object_privileges.h"
 #include "weir/auth/principal.h"
 #include "weir/auth/roles.h"
 #include "weir/metadata/acl_filter.h"
@@ -63,6 +64,7 @@ std::string_view acl_exclusion(const client::AclBinding& acl, const NameFilter& 
   if (acl.permission == metadata::kAclDeny || is_about_role_membership(acl)) return {};
   if (acl.operation == kClusterActionAcl) return "ClusterAction is for the nodes of the source";
   if (acl.pattern_type != metadata::kPatternLiteral || acl.resource == "*") return {};
+  if (acl.resource.starts_with(auth::kObjectResourcePrefix)) return {};
   if (acl.resource_type == kTopicAcl && !topics.matches(acl.resource)) return "the topic does not match --topics";
   if (acl.resource_type == kGroupAcl && !groups.matches(acl.resource)) return "the group does not match --groups";
   return {};

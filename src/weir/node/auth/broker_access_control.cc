@@ -77,13 +77,18 @@ std::optional<Uuid> BrokerAccessControl::user_id(std::string_view user) const {
 }
 
 bool BrokerAccessControl::is_allowed(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const {
+  return is_allowed_by(caller, permission, topic, {});
+}
+
+bool BrokerAccessControl::is_allowed_by(const auth::Caller& caller, auth::Permission permission, std::string_view topic,
+                                        std::span<const std::string> privileges) const {
   // SQL writes to topics as the node, which may write to internal topics. Users must not inherit that permission.
   const bool reads = permission == auth::Permission::kRead || permission == auth::Permission::kDescribe ||
                      permission == auth::Permission::kDescribeConfigs;
   const bool is_reserved = is_internal_topic(topic) || is_written_by_nodes(topic) || is_sql_state_topic(topic);
   if (requires_authentication() && !reads && !caller.is_owner && is_reserved) return false;
   // CREATE on the cluster allows creating any topic.
-  return is_allowed_on(caller, permission, security::topic(topic)) ||
+  return is_allowed_on(caller, permission, security::topic(topic), privileges) ||
          (permission == auth::Permission::kCreate && is_allowed_on(caller, permission, security::kCluster));
 }
 
@@ -156,11 +161,11 @@ runtime::Task<void> BrokerAccessControl::end_change(auth::Caller caller, std::st
 }
 
 bool BrokerAccessControl::is_allowed_on(const auth::Caller& caller, auth::Permission permission,
-                                        const security::Resource& resource) const {
+                                        const security::Resource& resource, std::span<const std::string> privileges) const {
   if (!requires_authentication() || caller.is_owner) return true;
   const security::Authorizer& authorizer = broker_.services().authorizer;
-  return !authorizer.is_enabled() ||
-         authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource, caller.principal.groups);
+  return !authorizer.is_enabled() || authorizer.may(caller.principal.text(), caller.host, operation_of(permission), resource,
+                                                    caller.principal.groups, privileges);
 }
 
 }  // namespace weir::node

@@ -32,6 +32,8 @@ class BrokerAccessControl final : public Component, public auth::AccessControl {
   auth::BearerTokenValidator* provider() const override;
   std::optional<Uuid> user_id(std::string_view user) const override;
   bool is_allowed(const auth::Caller& caller, auth::Permission permission, std::string_view topic) const override;
+  bool is_allowed_by(const auth::Caller& caller, auth::Permission permission, std::string_view topic,
+                     std::span<const std::string> privileges) const override;
   bool is_allowed_on_cluster(const auth::Caller& caller, auth::Permission permission) const override;
   auth::RoleDirectory roles_of(const auth::Caller& caller) const override;
   std::vector<std::string> groups_with_roles(const auth::Principal& principal) const override;
@@ -42,7 +44,8 @@ class BrokerAccessControl final : public Component, public auth::AccessControl {
 
  private:
   security::AuditEntry entry_of(const auth::Caller& caller, std::string action, std::string target, std::string outcome) const;
-  bool is_allowed_on(const auth::Caller& caller, auth::Permission permission, const security::Resource& resource) const;
+  bool is_allowed_on(const auth::Caller& caller, auth::Permission permission, const security::Resource& resource,
+                     std::span<const std::string> privileges = {}) const;
 
   const NodeContext& context_;
   const Broker& broker_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "weir/node/sql/messages.h"
-#include "weir/sql/function_name.h"
 
 namespace weir::node {
 namespace {
@@ -64,8 +63,7 @@ Task<Result<typename Call::Response>> BrokerClient::call_with_retries(Call call)
   }
 }
 
-Task<std::vector<bool>> BrokerClient::are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) {
-  for (engine::RequiredPrivilege& need : needs) need.name.resize(sql::without_parameter_types(need.name).size());
+Task<std::vector<bool>> BrokerClient::are_allowed(auth::Caller caller, std::vector<engine::AclCheck> needs) {
   std::vector<bool> allowed;
   while (allowed.size() < needs.size()) {
     const auto part = std::span(needs).subspan(allowed.size(), std::min(needs.size() - allowed.size(), kNeedsPerCallMax));

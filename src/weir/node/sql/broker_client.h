@@ -25,7 +25,7 @@ class BrokerClient final : public rpc::Transport, public engine::Authorizer {
   Task<Result<rpc::ConnectionPtr>> connect(runtime::Endpoint to, rpc::Patience patience) override;
 
   // If the broker cannot be reached for kAttemptsMax attempts, the permission is denied.
-  Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override;
+  Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::AclCheck> needs) override;
   Task<std::optional<Uuid>> user_id(auth::Principal user) override;
   Task<bool> may_alter_cluster(auth::Caller caller) override;
   Task<auth::RoleDirectory> roles_of(auth::Caller caller) override;

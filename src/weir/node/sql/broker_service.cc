@@ -59,10 +59,11 @@ Task<bool> BrokerService::serve_calls(runtime::Stream* stream, runtime::StopToke
 Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
   std::vector<bool> allowed;
   allowed.reserve(call.needs.size());
-  for (const engine::RequiredPrivilege& need : call.needs) {
+  for (const engine::AclCheck& need : call.needs) {
     const bool is_valid = need.permission <= auth::Permission::kAlterConfigs;
     allowed.push_back(is_valid && (need.is_on_cluster ? access_control_.is_allowed_on_cluster(call.caller, need.permission)
-                                                      : access_control_.is_allowed(call.caller, need.permission, need.name)));
+                                                      : access_control_.is_allowed_by(call.caller, need.permission, need.name,
+                                                                                      need.privileges)));
   }
   co_return allowed;
 }

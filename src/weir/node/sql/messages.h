@@ -132,7 +132,7 @@ using ChildRequest = std::variant<WaitForEngine, ListObjects, GetMetrics, ReadVi
 struct Authorize {
   using Response = std::vector<bool>;
   auth::Caller caller;
-  std::vector<engine::RequiredPrivilege> needs;
+  std::vector<engine::AclCheck> needs;
 };
 struct AuthorizeAlterCluster {
   using Response = bool;

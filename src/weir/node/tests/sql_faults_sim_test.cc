@@ -12,7 +12,7 @@ using testing::HasSubstr;
 // Users may do everything, except that reading can be revoked.
 class RevocableReading final : public engine::Authorizer {
  public:
-  runtime::Task<std::vector<bool>> are_allowed(auth::Caller /*caller*/, std::vector<engine::RequiredPrivilege> needs) override {
+  runtime::Task<std::vector<bool>> are_allowed(auth::Caller /*caller*/, std::vector<engine::AclCheck> needs) override {
     std::vector<bool> answers(needs.size());
     for (size_t i = 0; i < needs.size(); ++i) answers[i] = may_read || needs[i].permission != auth::Permission::kRead;
     co_return answers;

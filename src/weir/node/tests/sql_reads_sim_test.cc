@@ -14,9 +14,9 @@ using testing::HasSubstr;
 // Everybody may describe and read the names that begin with "open", and "admin" may do everything.
 class OpenNameRules final : public engine::Authorizer {
  public:
-  runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override {
+  runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::AclCheck> needs) override {
     std::vector<bool> answers;
-    for (const engine::RequiredPrivilege& need : needs) {
+    for (const engine::AclCheck& need : needs) {
       const bool is_reading = need.permission == auth::Permission::kDescribe || need.permission == auth::Permission::kRead;
       answers.push_back(caller.principal.name == "admin" || (is_reading && need.name.starts_with("open")));
     }

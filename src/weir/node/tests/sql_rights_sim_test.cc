@@ -17,14 +17,14 @@ using testing::HasSubstr;
 // ACLs have the form "alice read orders". As in Kafka, read, write and delete imply describe.
 class WrittenRules final : public engine::Authorizer {
  public:
-  runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::RequiredPrivilege> needs) override {
+  runtime::Task<std::vector<bool>> are_allowed(auth::Caller caller, std::vector<engine::AclCheck> needs) override {
     const bool is_about_use =
         !needs.empty() && needs[0].permission != auth::Permission::kDescribe && needs[0].permission != auth::Permission::kAlter;
     if (is_about_use) {
       for (const std::string& sql : std::exchange(meanwhile, {})) EXPECT_TRUE(co_await engine->execute(sql, "")) << sql;
     }
     std::vector<bool> answers;
-    for (const engine::RequiredPrivilege& need : needs) answers.push_back(has(caller.principal.name, need));
+    for (const engine::AclCheck& need : needs) answers.push_back(has(caller.principal.name, need));
     co_return answers;
   }
   runtime::Task<std::optional<Uuid>> user_id(auth::Principal user) override {
@@ -41,7 +41,7 @@ class WrittenRules final : public engine::Authorizer {
   std::vector<std::string> meanwhile;  // statements that run before the next permission check for a use
 
  private:
-  bool has(const std::string& user, const engine::RequiredPrivilege& need) const {
+  bool has(const std::string& user, const engine::AclCheck& need) const {
     constexpr std::string_view kVerbs[] = {"describe", "read", "write", "create", "delete", "alter"};
     const auto is_there = [&](std::string_view verb) { return rules.contains(fmt::format("{} {} {}", user, verb, need.name)); };
     if (is_there(kVerbs[static_cast<size_t>(need.permission)])) return true;

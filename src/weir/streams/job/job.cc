@@ -281,6 +281,10 @@ void Job::set_first_offsets(const std::string& topic, Uuid id, const std::vector
   state_->feed.set_first_offsets(topic, id, offsets);
 }
 
+void Job::set_table_ends(const std::string& topic, Uuid id, const std::vector<int64_t>& ends) {
+  state_->feed.set_table_ends(topic, id, ends);
+}
+
 std::vector<Position> Job::durable_positions() {
   State& job = *state_;
   const uint64_t durable = job.log.store().durable_epoch();

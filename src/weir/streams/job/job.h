@@ -83,6 +83,7 @@ struct JobOptions {
   Callback<uint64_t> reader_level = {};
   SnapshotRetention* snapshots = nullptr;  // outlives the job; if null, snapshots never expire
   std::string spill_dir = {};              // an existing directory, for a job without `dir`
+  Callback<bool> is_suspended = {};        // while it returns true, the job takes no input and begins no epoch
   PlantedBug planted = PlantedBug::kNone;
 };
 
@@ -122,6 +123,9 @@ class Job {
   // Call it before run(). Partitions of the topic that have no stored position begin at these offsets instead of at their start,
   // so that run() notices if those records were deleted.
   void set_first_offsets(const std::string& topic, Uuid id, const std::vector<int64_t>& offsets);
+  // Call it before run(). The job omits the records of a keyed source that were superseded before these offsets, as if the topic
+  // had been compacted. It reads them once more to find out which, before its first epoch.
+  void set_table_ends(const std::string& topic, Uuid id, const std::vector<int64_t>& ends);
   // Call it before run(), for each recovery that the job's stored state predates, oldest first. Does nothing if the job has
   // followed it before. Otherwise no position stays beyond a fork, and the readers of lost records report a RowIssue. Returns the
   // effects by dataflow, or nullopt. Store them before run(), whose first epoch has the change.

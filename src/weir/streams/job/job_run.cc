@@ -50,6 +50,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   Result<void> running = co_await wait_for_start_offsets(stop);
   if (running && !has_unstored_start) co_await apply_resume_requests(stop);
   if (running && !has_unstored_start) {
+    co_await feed.find_omitted_records(stop);
     feed.start();
     input_control.start();
   }
@@ -178,6 +179,10 @@ Job::State::IdleWait Job::State::idle_wait() const {
 
 bool Job::State::should_wait(const runtime::StopToken& stop) {
   if (dataflows.is_abandoned() || stop.stop_requested() || log.failure()) return false;
+  if (is_suspended()) {
+    idle_timer.set(now() + kTimerPollInterval);
+    return true;
+  }
   // Empty epochs continue during backpressure, because they store the sink's next batches.
   is_paused = dataflows.check_backpressure();
   input_control.plan();
@@ -208,7 +213,7 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t extensions = 0;
   MonoTime until = now() + kEpochTimeMax;
   if (is_paused || log.failure()) co_return Result<void>();
-  while (!dataflows.is_abandoned() && !stop.stop_requested()) {
+  while (!dataflows.is_abandoned() && !stop.stop_requested() && !is_suspended()) {
     if (count >= kEpochRowsMax || (count > 0 && dataflows.is_epoch_full(bytes))) break;
     if (count > 0 && (bytes >= bytes_max || now() >= until)) {
       if (++extensions > kEpochExtensionsMax || !is_catching_up() || !dataflows.has_only_views()) break;

@@ -76,6 +76,7 @@ struct Job::State final : PartStore {
   bool is_stale(SourceFeed::Sources of) const;
 
   // Retries store_start_offsets() until it succeeds or `stop` is requested. Errors are fatal.
+  bool is_suspended() const { return options.is_suspended && options.is_suspended(); }
   Task<Result<void>> wait_for_start_offsets(runtime::StopToken stop);
   // Applies the new ones among `resume_requests`, and retries until that succeeds or `stop` is requested. The next stored epoch
   // has the positions, the gaps and the IDs of the requests.

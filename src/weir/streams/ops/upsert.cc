@@ -48,16 +48,6 @@ Upsert::Upsert(const PlanNode& plan, const std::string& name, UpsertResult* resu
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kUpsert && !key_.empty(), key_.size());
 }
 
-bool Upsert::Version::is_superseded_by(const Version& other) const {
-  return partition != other.partition && std::pair(timestamp, partition) < std::pair(other.timestamp, other.partition);
-}
-
-Upsert::Version Upsert::version_of(const Batch& delta, uint32_t row) const {
-  const columnar::Column& timestamps = *delta.columns[partition_column_ + 2];
-  return {timestamps.is_null(row) ? kNoTime : timestamps.get<TimestampUs>(row),
-          delta.columns[partition_column_]->get<int32_t>(row)};
-}
-
 Upsert::Version Upsert::version_of(std::string_view row) const {
   const std::span<const columnar::Field> fields = schema_->fields;
   const std::string_view partition = columnar::skip_cells(row, fields.first(partition_column_));
@@ -171,7 +161,7 @@ Step Upsert::change(size_t, const Batch& delta, Output& out) {
   };
   std::optional<Version> truncation = last_truncation();
   for (uint32_t row = std::exchange(next_row_, 0); row < delta.rows; ++row) {
-    const Version version = version_of(delta, row);
+    const Version version = Version::of(delta, partition_column_, row);
     if (result_ != nullptr) note_for_result(delta, row, version);
     if (truncation && version.is_superseded_by(*truncation)) continue;
     if (delta.weight(row) == kTruncateWeight) {

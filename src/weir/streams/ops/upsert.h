@@ -5,8 +5,7 @@
 //
 // Invariants:
 // - result rows change only in finish_epoch() and flush(), which retract the old row and add the new one
-// - within a partition, offsets decide which record is newer. Across partitions, which a key spans after partitions were added to
-//   the topic, timestamps decide, and then partition numbers
+// - RecordVersion decides which record is newer
 // - a tombstone is retained until the watermark passes it, because another partition may still hold an older row of its key
 #pragma once
 
@@ -17,6 +16,7 @@
 
 #include "weir/streams/operator.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/record_version.h"
 
 namespace weir::streams {
 
@@ -44,17 +44,9 @@ class Upsert final : public Operator {
   size_t pending_bytes() const override { return before_bytes_; }
 
  private:
-  // Where and when a record was written. Also the row format of tombstones_.
-  struct Version {
-    TimestampUs timestamp = kNoTime;
-    int64_t partition = 0;
-
-    bool is_superseded_by(const Version& other) const;
-  };
-  static_assert(sizeof(Version) == 16, "stored format");
+  using Version = RecordVersion;  // also the row format of tombstones_
   static constexpr size_t kTombstonesBeforeSweep = 1024;
 
-  Version version_of(const Batch& delta, uint32_t row) const;
   Version version_of(std::string_view row) const;
   // Valid until the next call, or a change of the tables.
   std::optional<std::string_view> row_of(const std::string& key);

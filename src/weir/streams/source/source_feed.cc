@@ -130,7 +130,9 @@ void SourceFeed::start() {
       topic->subscription.delivered[partition] = state.taken;
       state.checked_for_gaps = std::max(state.checked_for_gaps, state.taken.next);
     }
-    readers_.subscribe(topic->subscription, topic->scan);
+    TopicScan scan = topic->scan;
+    if (!topic->omitted.partitions.empty()) scan.range.skipped = std::move(topic->omitted);
+    readers_.subscribe(topic->subscription, scan);
   }
 }
 

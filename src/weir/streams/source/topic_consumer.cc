@@ -315,6 +315,17 @@ void TopicConsumer::update_positions(TopicProgress& progress) {
     }
     at.position = state.position;
   }
+  if (has_passed_skipped_offsets()) scan_.range.skipped = {};  // so that other readers can merge with this one
+}
+
+bool TopicConsumer::has_passed_skipped_offsets() const {
+  const auto& partitions = scan_.range.skipped.partitions;
+  for (int32_t index = 0; index < std::ssize(partitions); ++index) {
+    const std::vector<SkippedOffsets::Range>& ranges = partitions[static_cast<size_t>(index)];
+    const auto state = partitions_.find(PartitionIndex(index));
+    if (!ranges.empty() && (state == partitions_.end() || state->second.position.next < Offset(ranges.back().end))) return false;
+  }
+  return !partitions.empty();
 }
 
 std::optional<Error> TopicConsumer::transient_error() const {

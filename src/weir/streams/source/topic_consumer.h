@@ -99,6 +99,7 @@ class TopicConsumer {
   // The end of the skipped range that contains `offset`, or `offset` if there is none.
   Offset next_wanted(PartitionIndex partition, Offset offset) const;
   void skip_ahead(PartitionIndex partition);
+  bool has_passed_skipped_offsets() const;
   RecordSlice next_slice(size_t records_max);
   void validate(bool has_polled_all);
   void on_partition_error(const Error& error);

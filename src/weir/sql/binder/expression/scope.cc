@@ -133,7 +133,8 @@ std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr&
   }
   const bool is_misspelled = !nearest(word.text, names).empty();
   std::string hint = suggest_names(word.text, std::move(names));
-  if (is_direct_topic && !is_misspelled) hint += "; if a source reads the topic, only its columns are available";
+  if (is_direct_topic && !is_misspelled)
+    hint.append(hint.empty() ? "" : "; ").append("if a source reads the topic, only its columns are available");
   if (word.is_quoted && !is_misspelled) hint = fmt::format("use single quotes for a string: {}", print_string(word.text));
   return text.error_at(word.at, SqlState::kUndefinedColumn, summary, hint);
 }

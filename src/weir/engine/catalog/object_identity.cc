@@ -1,0 +1,54 @@
+#include "weir/engine/catalog/object_identity.h"
+
+#include <fmt/format.h>
+
+#include "weir/auth/object_privileges.h"
+#include "weir/engine/catalog/default_topics.h"
+#include "weir/sql/function_name.h"
+
+namespace weir::engine {
+namespace {
+
+// A generated topic is the one to which a statement is about to move the table.
+bool is_of_object(const std::string& name, const sql::Object& object) {
+  return name == object.name || name == object.topic || generated_topic_prefix(name) == object.name + '-';
+}
+
+}  // namespace
+
+std::string resource_of(const ObjectEntry& entry) { return std::string(auth::kObjectResourcePrefix) + entry.identity_or_name(); }
+
+AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects) {
+  AclCheck check{required.permission, std::string(sql::without_parameter_types(required.name)), required.is_on_cluster};
+  if (required.object.empty()) return check;
+  const ObjectEntry* const entry = objects.entry(required.object);
+  if (entry != nullptr && is_of_object(required.name, *objects.catalog.find(entry->name)))
+    check.privileges.push_back(resource_of(*entry));
+  const std::string_view schema = objects.catalog.schema_of(required.object);
+  if (!schema.empty() && objects.catalog.schema_of(required.name) == schema)
+    check.privileges.push_back(resource_of(*objects.entry(sql::schema_prefix(schema))));
+  return check;
+}
+
+void assign_identities(const Objects& before, const Names& defined, const EditRequest& edit, uint64_t random, ObjectsFile& file) {
+  constexpr int kRandomBits = 48;
+  for (ObjectEntry& entry : file.objects) {
+    if (!defined.contains(entry.name)) continue;
+    const ObjectEntry* old = edit.dropped.contains(entry.name) ? nullptr : before.entry(entry.name);
+    if (const auto restored = edit.reverted.find(entry.name); old == nullptr && restored != edit.reverted.end())
+      old = before.saved_version(entry.name, restored->second);
+    const bool is_same = old != nullptr && old->kind == entry.kind;
+    entry.identity = is_same ? old->identity : fmt::format("{}#{:012x}", entry.name, random >> (64 - kRandomBits));
+  }
+}
+
+bool serves_replaced_rows(const Objects& objects, const std::string& view) {
+  bool found = false;
+  visit_upstream_objects(objects.catalog, view, [&](const sql::Object& object) {
+    const ObjectEntry* const entry = objects.entry(object.name);
+    found = found || (entry != nullptr && entry->previous);
+  });
+  return found;
+}
+
+}  // namespace weir::engine

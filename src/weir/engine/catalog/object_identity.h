@@ -1,0 +1,26 @@
+// The identities of objects, and the ACL resources that hold their privileges (auth/object_privileges.h). Performs no I/O.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "weir/engine/authorizer.h"
+#include "weir/engine/catalog/change_plan.h"
+#include "weir/engine/catalog/objects.h"
+
+namespace weir::engine {
+
+std::string resource_of(const ObjectEntry& entry);
+
+// The privileges of an object cover its topic. Those of a schema cover its objects, and their topics that have its prefix.
+AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects);
+
+// Sets the identities of the entries `defined`. An object keeps its identity if it is replaced by one of its kind, or restored
+// by REVERT. `random` distinguishes the others from all earlier objects of their names.
+void assign_identities(const Objects& before, const Names& defined, const EditRequest& edit, uint64_t random, ObjectsFile& file);
+
+// Whether the view, or one from which it is computed, still serves the rows of a replaced definition.
+bool serves_replaced_rows(const Objects& objects, const std::string& view);
+
+}  // namespace weir::engine
