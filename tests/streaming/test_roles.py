@@ -36,6 +36,9 @@ class SecuredTest(NodeTest):
         )
 
     def query_as(self, user, *statements):
+        return self.psql_as(user, *statements).stdout.splitlines()
+
+    def psql_as(self, user, *statements):
         """carol logs in with a token."""
         login = f"user={user} password=secret"
         if user == "carol":
@@ -46,7 +49,7 @@ class SecuredTest(NodeTest):
         done = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS)
         if done.returncode != 0:
             raise Failure(done.stderr)
-        return done.stdout.splitlines()
+        return done
 
     def assert_rejected(self, message, user, *statements):
         with self.assertRaisesRegex(Failure, message):
@@ -239,6 +242,58 @@ class ObjectPrivilegeTest(SecuredTest):
         self.query_as("alice", "CREATE SINK billing.copy AS SELECT * FROM customers WHERE id IN (1, 2, 300000)")
         copied = 'SELECT city FROM topics."billing.copy" ORDER BY 1'
         self.eventually(lambda: self.query_as("alice", copied), ["Lyon", "other"], ignoring=Failure)
+
+    def test_messages_quote_no_earlier_row(self):
+        admin = self.node.query
+        admin("CREATE MATERIALIZED VIEW numbers AS SELECT city::int FROM customers", "REFRESH MATERIALIZED VIEW numbers")
+        self.node.produce("customers", [{"id": "invalid"}])
+        admin("INSERT INTO customers SELECT i, '1' FROM generate_series(3, 100000) i", "DELETE FROM customers WHERE id = 2")
+        admin("REFRESH MATERIALIZED VIEW numbers", "GRANT SELECT ON customers, numbers TO finance")
+        alert = "CREATE ALERT billing.a AS SELECT id FROM customers WHERE city <> '1' NOTIFY email(to => 'a@b.example')"
+        messages = self.psql_as("alice", "SELECT count(*) FROM numbers", "SELECT count(city) FROM customers", alert).stderr
+        self.assertRegex(messages, "(?s)omitted.*skipped 1 record.*sends 1 message at once")
+        self.assertNotRegex(messages, "erased|invalid")
+
+    def test_an_alert_misses_what_was_deleted_while_it_lacked_a_permission(self):
+        admin = self.node.query
+        self.query_as("alice", "CREATE ALERT billing.large AS SELECT id FROM orders WHERE amount > 100")
+        admin("REVOKE SELECT ON orders FROM finance", "INSERT INTO orders VALUES (2, 200)")
+        self.eventually(lambda: admin("SHOW CREATE ALERT billing.large")[0].startswith("-- paused"))
+        admin("INSERT INTO orders SELECT i, 0 FROM generate_series(4, 300000) i", "DELETE FROM orders WHERE id = 2")
+        admin("INSERT INTO orders VALUES (3, 300)", "GRANT SELECT ON orders TO finance")
+        self.eventually(lambda: admin("SELECT row->>'id' FROM weir.firings"), ["3"])
+
+    def test_a_waiting_sink_does_not_keep_an_earlier_definition(self):
+        """Fails if a sink goes on receiving what an edit has removed from a view or a source that its owner may read."""
+        admin, view = (
+            self.node.query,
+            "CREATE OR REPLACE MATERIALIZED VIEW shared AS SELECT id, max({}) AS card FROM pay GROUP BY id",
+        )
+        self.node.create_topic("cards")
+        self.node.produce("cards", [{"id": 1, "card": "old"}])
+        source = "CREATE OR REPLACE SOURCE {} (id int{}) WITH (topic = 'cards')"
+        admin(source.format("pay", ", card text"), source.format("raw", ", card text"), view.format("card"))
+        admin("GRANT SELECT ON shared, raw TO finance")
+        self.query_as("alice", "CREATE SINK billing.of_view FROM shared")
+        self.query_as("alice", "CREATE MATERIALIZED VIEW billing.own AS SELECT DISTINCT * FROM raw")
+        self.query_as("alice", "CREATE SINK billing.of_source FROM billing.own")
+        sinks = ("billing.of_view", "billing.of_source")
+
+        def written():
+            return [
+                admin(f"SELECT count(*), count(*) FILTER (WHERE r::text ~ 'secret') FROM topics.\"{sink}\" r") for sink in sinks
+            ]
+
+        self.eventually(written, [["1|0"]] * 2)
+        self.node.command("topic", "delete-records", "cards", "--before", "now", "--yes")
+        admin(view.format("left(card, 1)"), source.format("raw", ""))
+        self.node.produce("cards", [{"id": 2, "card": "secret"}])
+        self.eventually(lambda: admin("SELECT card FROM shared"), ["s"])
+        for sink in sinks:
+            self.assertIn(f'run ALTER SINK "{sink}" ACCEPT', self.query_as("alice", f"SHOW CREATE SINK {sink}")[0])
+        self.assertEqual(written(), [["1|0"]] * 2)
+        self.query_as("alice", "ALTER SINK billing.of_view ACCEPT")
+        self.eventually(lambda: admin('SELECT card FROM topics."billing.of_view" WHERE id = 2'), ["s"])
 
     def test_a_privilege_cannot_be_pointed_at_another_topic(self):
         self.node.query("CREATE TABLE own (id int, city text)", "GRANT ALL ON own TO bob")

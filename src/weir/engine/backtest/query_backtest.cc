@@ -18,6 +18,7 @@
 #include "weir/engine/backtest/backtest_cuts.h"
 #include "weir/engine/backtest/backtest_report.h"
 #include "weir/engine/backtest/backtest_times.h"
+#include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query_error.h"
@@ -431,6 +432,8 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
   if (has_input) {
     const sql::SelectRows select = select_all(dataflow->name, statement.columns);
     QueryRun query(context_.env, select, *control, {});
+    if (context_.options.authorizer != nullptr)  // as the alert's job will
+      query.set_current_row_topics({std::from_range, current_row_topics({dataflow, 1})});
     WEIR_CO_CHECK(co_await read_backtest_cuts(&context_.cluster, state.get(), dataflow->plan(), patience));
     WEIR_CO_CHECK(co_await replay_backtest_records(&context_, &query, state.get()));
   }

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/catalog/object_identity.h"
 #include "weir/engine/query_error.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -19,10 +20,19 @@ constexpr size_t kDecisionBytesMax = size_t{16} << 20;
 constexpr size_t kDecisionOverheadBytes = 80;
 constexpr size_t kCachedVisibleObjectsMax = 100'000;  // in the catalogs of all callers
 
-// The privileges that one owner must have for objects to run: `required[i]` is for `objects[i]`.
+// The privileges that one owner must have for objects to run: `required[i]` is for `uses[i]`.
 struct OwnerRequirements {
+  struct Use {
+    std::string object;
+    bool is_of_earlier_definition = false;
+  };
+  void add(std::vector<RequiredPrivilege> privileges, const Use& use) {
+    uses.insert(uses.end(), privileges.size(), use);
+    required.append_range(privileges | std::views::as_rvalue);
+  }
+
   const ObjectEntry* first = nullptr;  // the owner's first object
-  std::vector<std::string> objects;    // including objects that only require the owner to exist
+  std::vector<Use> uses;               // including objects that only require the owner to exist
   std::vector<RequiredPrivilege> required;
 };
 using RequirementsByOwner = std::map<std::tuple<std::string_view, std::string_view, Uuid>, OwnerRequirements>;
@@ -42,8 +52,8 @@ void add_requirements(const Objects& objects, const ObjectEntry& entry, const st
     if (owned.first == nullptr) owned.first = &entry;
     std::vector<RequiredPrivilege> required = job_privileges(*object, catalog);
     if (required.empty()) required.push_back({auth::Permission::kDescribe, {}});
-    owned.objects.insert(owned.objects.end(), required.size(), id);
-    std::ranges::move(required, std::back_inserter(owned.required));
+    owned.add(std::move(required), {id});
+    if (entry.name == id) owned.add(earlier_definition_privileges(objects, entry), {id, true});
   }
   for (const std::string& name : object->reads) {
     if (const ObjectEntry* const read = objects.input_of(entry, name)) add_requirements(objects, *read, id, done, requirements);
@@ -130,8 +140,8 @@ Task<VisibleObjects> Privileges::all_allowed(const auth::Caller* caller, auth::P
   for (const auto& [name, object] : store_.objects().catalog.all()) {
     objects.push_back(on_object(permission, name));
     for (const auto& source : object->topics) topics.push_back({permission, source->topic});
-    const bool is_relation = object->kind != sql::ObjectKind::kSink;
-    topics.push_back({.permission = permission, .name = object->topic, .object = is_relation ? name : ""});
+    const bool is_conferred = permission == auth::Permission::kDescribe && object->kind != sql::ObjectKind::kSink;
+    topics.push_back({.permission = permission, .name = object->topic, .object = is_conferred ? name : ""});
     for (const std::string& topic : {object->dead_letter_topic, object->late_topic}) topics.push_back({permission, topic});
   }
   std::erase_if(topics, [](const RequiredPrivilege& one) { return one.name.empty(); });
@@ -332,21 +342,25 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
     const std::vector<bool> may = co_await are_allowed(&caller, &owned.required, objects);
     for (size_t i = 0; i < may.size(); ++i) {
       if (!user_exists && caller.principal.type == auth::kRole) {
-        pause(owned.objects[i],
+        pause(owned.uses[i].object,
               fmt::format("role {0}, the owner of this object or of a view that it reads, does not exist; create it "
                           "with its privileges, or run REASSIGN OWNED BY {0} TO ...",
                           sql::print_quoted_name(caller.principal.name)));
       } else if (!user_exists) {
-        pause(owned.objects[i],
+        pause(owned.uses[i].object,
               fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
                           "... to assign a new owner",
                           caller.principal.text(),
                           current_id ? " (the current user of that name is a different user), or is of another cluster" : "",
                           sql::print_quoted_name(caller.principal.name)));
+      } else if (!may[i] && owned.uses[i].is_of_earlier_definition) {
+        pause(owned.uses[i].object,
+              fmt::format("it waits on an earlier definition of its input, which {} is not authorized to read; run {}",
+                          caller.principal.text(), alter_statement(*objects->entry(owned.uses[i].object), "ACCEPT")));
       } else if (!may[i] && !owned.required[i].name.empty()) {
         RequiredPrivilege missing = owned.required[i];
         missing.via_object.clear();
-        pause(owned.objects[i], permission_denied(caller, missing).message());
+        pause(owned.uses[i].object, permission_denied(caller, missing).message());
       }
     }
   }

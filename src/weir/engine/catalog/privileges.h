@@ -29,6 +29,7 @@ class Privileges {
   Task<Names> allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names);
   Task<Names> allowed_topics(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> topics);
   // The objects, and the topics that they mention, on which the caller has `permission`. The other members are empty.
+  // The privileges of a relation let the caller describe its topic, but not read it.
   Task<VisibleObjects> all_allowed(const auth::Caller* caller, auth::Permission permission);
   // Errors: kTopicAuthorizationFailed, for the first permission that is missing; 55000 for a view that is being replaced, if the
   // caller could not read it before.

@@ -79,6 +79,19 @@ bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::str
          std::ranges::find(views, object->reads.front()) != views.end();
 }
 
+// The sources that the plan reads as of an earlier time.
+Names relations_with_history(const streams::PlanNode& plan) {
+  Names names;
+  visit_steps_once(plan, [&](const streams::PlanNode& step) {
+    if (const sql::LeafName leaf = sql::parse_leaf_name(step.name); leaf.as_of_us) names.emplace(leaf.relation);
+    if (!step.temporal || step.temporal->kind != streams::TemporalMatch::Kind::kVersion) return;
+    visit_steps_once(*step.inputs[1], [&](const streams::PlanNode& input) {
+      if (input.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(input.name).relation);
+    });
+  });
+  return names;
+}
+
 bool has_upsert(const streams::PlanNode& plan) {
   return plan.kind == streams::PlanNode::Kind::kUpsert ||
          std::ranges::any_of(plan.inputs, [](const streams::PlanPtr& input) { return has_upsert(*input); });
@@ -337,16 +350,17 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
   return required.take();
 }
 
-Names relations_with_history(const streams::PlanNode& plan) {
-  Names names;
-  visit_steps_once(plan, [&](const streams::PlanNode& step) {
-    if (const sql::LeafName leaf = sql::parse_leaf_name(step.name); leaf.as_of_us) names.emplace(leaf.relation);
-    if (!step.temporal || step.temporal->kind != streams::TemporalMatch::Kind::kVersion) return;
-    visit_steps_once(*step.inputs[1], [&](const streams::PlanNode& input) {
-      if (input.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(input.name).relation);
-    });
-  });
-  return names;
+Names current_row_topics(std::span<const DataflowDefinition> dataflows) {
+  Names keyed;
+  Names with_history;
+  for (const DataflowDefinition& dataflow : dataflows) {
+    const Names versioned = relations_with_history(*dataflow.plan());
+    for (const streams::SourceDefinition& source : dataflow.sources) {
+      if (!source.key.empty()) (versioned.contains(source.name) ? with_history : keyed).insert(source.topic);
+    }
+  }
+  std::erase_if(keyed, [&](const std::string& topic) { return with_history.contains(topic); });
+  return keyed;
 }
 
 void add_function_privileges(const std::vector<sql::Prepared>& prepared, const std::vector<ObjectEntry>& removed,

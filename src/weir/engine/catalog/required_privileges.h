@@ -14,6 +14,7 @@
 // The privileges of a relation confer that on its topic, but only for its current rows.
 #pragma once
 
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,9 @@
 
 namespace weir::engine {
 
-struct ObjectEntry;  // objects_file.h
+struct DataflowDefinition;  // definitions.h
+struct ObjectEntry;         // objects_file.h
+struct Objects;             // objects.h
 
 // Returns the privileges required by statements that were prepared together. `before` is the full catalog before them.
 std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepared>& prepared, const sql::Catalog& before);
@@ -32,8 +35,11 @@ std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const s
 // The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
 
-// The sources that the plan reads as of an earlier time.
-Names relations_with_history(const streams::PlanNode& plan);
+// The topics of the keyed sources of which the dataflows need only the current rows.
+Names current_row_topics(std::span<const DataflowDefinition> dataflows);
+// For a frozen version. Privileges apply to current definitions, so its owner must be able to compute the earlier ones that it
+// still reads.
+std::vector<RequiredPrivilege> earlier_definition_privileges(const Objects& objects, const ObjectEntry& version);
 
 // A changed function changes the rows of its dependents, which run with their owners' permissions. It therefore requires the
 // privileges to replace them. `removed` are the objects of the previous version of a file.

@@ -457,6 +457,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
   co_await selector_.before_change();
   co_await owners_.check_after_acl_change();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
+  if (results) co_await owners_.check_after_edit(&store_.objects());
   turn.reset();
   const bool has_changed_readers = offset_groups_.end_change();
   WEIR_CO_CHECK(co_await deployment_->end(results && !results->empty() ? &results->back() : nullptr));

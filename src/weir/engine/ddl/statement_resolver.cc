@@ -56,8 +56,9 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
     const bool is_repeated = !wanted->is_refresh && unchanged.contains(wanted->statement);
     std::vector<RequiredPrivilege> required{on_object(auth::Permission::kCreate, wanted->object)};
     if (wanted->is_refresh || is_repeated) required.push_back(on_object(auth::Permission::kDelete, wanted->object));
+    const std::string refreshed = wanted->is_refresh ? wanted->object : "";
     for (const std::string& topic : wanted->topics)
-      required.push_back({auth::Permission::kRead, topic, wanted->is_refresh ? wanted->object : ""});
+      required.push_back({.permission = auth::Permission::kRead, .name = topic, .via_object = refreshed, .object = refreshed});
     if (wanted->format != nullptr) add_subject_privileges(*wanted->format, auth::Permission::kDescribe, required);
     const Result<void> allowed = co_await privileges_.require(caller, std::move(required));
     // Declared columns work without a resolution. Their statement is authorized after it has been bound.

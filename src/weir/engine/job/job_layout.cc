@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/engine/catalog/required_privileges.h"
 
 namespace weir::engine {
 namespace {
@@ -217,18 +216,6 @@ bool needs_other_version(const Objects& objects, uint64_t id, const JobSpec& job
 }
 
 }  // namespace
-
-std::vector<TopicOffsets> table_ends_of(const JobSpec& job) {
-  std::vector<TopicOffsets> ends = job.history.table_ends;
-  for (const DataflowDefinition& dataflow : job.dataflows) {
-    const Names versioned = relations_with_history(*dataflow.plan());
-    for (const streams::SourceDefinition& source : dataflow.sources) {
-      if (versioned.contains(source.name))
-        std::erase_if(ends, [&](const TopicOffsets& one) { return one.topic == source.topic; });
-    }
-  }
-  return ends;
-}
 
 std::vector<TopicOffsets> first_offsets_of(const JobSpec& job, const Recoveries& recoveries) {
   const auto is_later = [&](const Recovery& recovery) { return recovery.began_at * 1000 >= job.history.built_us; };

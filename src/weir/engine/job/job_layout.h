@@ -38,9 +38,6 @@ struct JobSpec {
 // The offsets at which the job must begin in the partitions that it has not read yet. Empty if a recovery has changed them.
 std::vector<TopicOffsets> first_offsets_of(const JobSpec& job, const Recoveries& recoveries);
 
-// The arguments of Job::set_table_ends(). They lack the topics whose earlier rows a dataflow looks up.
-std::vector<TopicOffsets> table_ends_of(const JobSpec& job);
-
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects, FunctionRef<bool(uint64_t job)> is_wanted);
 

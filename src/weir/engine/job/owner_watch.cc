@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "weir/engine/catalog/saved_versions.h"
+
 namespace weir::engine {
 
 bool OwnerWatch::has_acl_change() const {
@@ -25,6 +27,12 @@ Task<void> OwnerWatch::check() {
 
 Task<void> OwnerWatch::check_after_acl_change() {
   if (has_acl_change()) co_await check();
+}
+
+Task<void> OwnerWatch::check_after_edit(const Objects* objects) {
+  if (waiting_outputs(*objects).empty()) co_return;
+  next_check_ = {};
+  co_await check();
 }
 
 }  // namespace weir::engine

@@ -1,9 +1,11 @@
 #include "weir/engine/job/running_job.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "weir/client/recoveries.h"
 #include "weir/connect/sink/connector_sink_writer.h"
+#include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/job/job_recovery.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/streams/job/time_slice.h"
@@ -145,6 +147,23 @@ void RunningJob::follow_recoveries() {
   unstored_effects_ = engine::follow_recoveries(known, spec_, forked_by_, *job_, sinks);
 }
 
+// An owner is not entitled to the rows that were replaced before the job was built, or while a permission was missing.
+void RunningJob::omit_superseded_records() {
+  if (context_.options.authorizer == nullptr) return;
+  const bool was_interrupted = std::ranges::any_of(spec_.dataflows, [&](const DataflowDefinition& dataflow) {
+    return context_.owner_check.interrupted.contains(dataflow.name);
+  });
+  for (const std::string& topic : current_row_topics(spec_.dataflows)) {
+    const auto built = std::ranges::find(spec_.history.table_ends, topic, &TopicOffsets::topic);
+    if (was_interrupted) {
+      job_->omit_superseded_records(topic, {});
+    } else if (built != spec_.history.table_ends.end()) {
+      const auto offsets = built->offsets | std::views::transform([](int64_t end) { return Offset(end); });
+      job_->omit_superseded_records(topic, {built->id, streams::EndOffsets(std::from_range, offsets)});
+    }
+  }
+}
+
 void RunningJob::start() {
   // A paused job stores nothing, but RESUME checks its positions.
   if (is_open_ && (!is_paused() || is_follower_)) follow_recoveries();
@@ -153,7 +172,7 @@ void RunningJob::start() {
   is_started_ = true;
   for (const TopicOffsets& first : first_offsets_of(spec_, context_.connectors.recoveries()))
     job_->set_first_offsets(first.topic, first.id, first.offsets);
-  for (const TopicOffsets& ends : table_ends_of(spec_)) job_->set_table_ends(ends.topic, ends.id, ends.offsets);
+  omit_superseded_records();
   job_->set_resume_requests(spec_.resumes);
   for (const auto& [name, request] : spec_.resumes) {
     if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) sink->set_resume_id(request.id);
@@ -237,6 +256,7 @@ void RunningJob::update_caught_up() {
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
     if (caught_up_.contains(dataflow.name) || job_->dataflow_status(dataflow.name).is_catching_up) continue;
     caught_up_.insert(dataflow.name);
+    if (is_started_ && !may_lack_permissions()) context_.owner_check.interrupted.erase(dataflow.name);
     if (!report_caught_up(dataflow.name)) incomplete_sinks_.insert(dataflow.name);
   }
   if (caught_up_.size() > before) on_view_ready_();

@@ -140,6 +140,7 @@ class RunningJob {
  private:
   static Task<void> run_job(RunningJob* self);
   bool may_lack_permissions() const;
+  void omit_superseded_records();
   void follow_recoveries();
   void on_published();
   void update_caught_up();

@@ -138,8 +138,9 @@ void QueryRun::warn_of_bad_records(uint64_t count, std::string_view last, const 
     warn(warning_line(
         fmt::format("the result may be wrong, because events of {} fail a check: {}", doubt->location, doubt->reason)));
   if (count == 0) return;
-  warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}{}", count,
-                                count == 1 ? "record that does not match" : "records that do not match", last,
+  const std::string example = hides_skipped_records_ ? "" : fmt::format("; last record: {}", last);
+  warn(warning_line(fmt::format("skipped {} {} the source's schema{}{}", count,
+                                count == 1 ? "record that does not match" : "records that do not match", example,
                                 skipped_records_remedy_)));
 }
 
@@ -258,6 +259,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows),
                    {.dir = "", .schemas = schemas, .workers = control_.workers()});
   WEIR_CO_CHECK(co_await job.open());
+  for (const std::string& topic : current_row_topics_) job.omit_superseded_records(topic, {});
   runtime::StopSource enough;
   runtime::TaskGroup reading(env_.executor);
   Result<void> ended;

@@ -86,6 +86,10 @@ class QueryRun {
   void warn_of_bad_records(uint64_t count, std::string_view last, const std::vector<streams::RowIssue>& issues);
   // `remedy` continues the warning about skipped records.
   void set_skipped_records_remedy(std::string remedy) { skipped_records_remedy_ = std::move(remedy); }
+  // For a user who may not read the topics: a skipped record may have been replaced or deleted since.
+  void hide_skipped_records() { hides_skipped_records_ = true; }
+  // Makes read() omit the superseded records of these topics.
+  void set_current_row_topics(std::vector<std::string> topics) { current_row_topics_ = std::move(topics); }
 
  private:
   class TopicInput;  // the dataflow of the job that reads the topics
@@ -115,6 +119,8 @@ class QueryRun {
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;
   std::string skipped_records_remedy_;
+  bool hides_skipped_records_ = false;
+  std::vector<std::string> current_row_topics_;
   int64_t remaining_records_ = -1;
   bool discards_input_ = false;  // further records are discarded
   Warnings warnings_;

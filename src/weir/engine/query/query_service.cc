@@ -1,6 +1,7 @@
 #include "weir/engine/query/query_service.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -366,6 +367,12 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   const std::vector<std::vector<Warning>> warnings = co_await warnings_.each(std::move(subjects), &queries->caller);
   for (const std::vector<Warning>& of_one : warnings) {
     for (const Warning& warning : of_one) query->warn(warning);
+  }
+  if (privileges_.is_restricted(queries->caller) && !sources.empty()) {
+    const Names topics(std::from_range, sources | std::views::transform(&streams::SourceDefinition::topic));
+    const Names readable =
+        co_await privileges_.allowed_topics(&queries->caller, auth::Permission::kRead, {std::from_range, topics});
+    if (readable != topics) query->hide_skipped_records();
   }
   if (!sources.empty()) co_await read_caches(query, statement, &sources, queries->request->table_ticket, control);
   WEIR_CO_CHECK(check_complete_result(*queries->request, query->warnings()));

@@ -281,8 +281,8 @@ void Job::set_first_offsets(const std::string& topic, Uuid id, const std::vector
   state_->feed.set_first_offsets(topic, id, offsets);
 }
 
-void Job::set_table_ends(const std::string& topic, Uuid id, const std::vector<int64_t>& ends) {
-  state_->feed.set_table_ends(topic, id, ends);
+void Job::omit_superseded_records(const std::string& topic, const TableEnds& ends) {
+  state_->feed.omit_superseded_records(topic, ends);
 }
 
 std::vector<Position> Job::durable_positions() {

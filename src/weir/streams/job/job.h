@@ -33,6 +33,7 @@
 #include "weir/streams/plan.h"
 #include "weir/streams/planted_bug.h"
 #include "weir/streams/resume_request.h"
+#include "weir/streams/source/topic_progress.h"
 
 namespace weir::runtime {
 class WorkerPool;
@@ -123,9 +124,9 @@ class Job {
   // Call it before run(). Partitions of the topic that have no stored position begin at these offsets instead of at their start,
   // so that run() notices if those records were deleted.
   void set_first_offsets(const std::string& topic, Uuid id, const std::vector<int64_t>& offsets);
-  // Call it before run(). The job omits the records of a keyed source that were superseded before these offsets, as if the topic
+  // Call it before run(). The job omits the records of a keyed source that were superseded before `ends`, as if the topic
   // had been compacted. It reads them once more to find out which, before its first epoch.
-  void set_table_ends(const std::string& topic, Uuid id, const std::vector<int64_t>& ends);
+  void omit_superseded_records(const std::string& topic, const TableEnds& ends);
   // Call it before run(), for each recovery that the job's stored state predates, oldest first. Does nothing if the job has
   // followed it before. Otherwise no position stays beyond a fork, and the readers of lost records report a RowIssue. Returns the
   // effects by dataflow, or nullopt. Store them before run(), whose first epoch has the change.

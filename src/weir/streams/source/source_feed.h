@@ -46,8 +46,8 @@ class SourceFeed {
   void restore(const std::vector<StoredPosition>& positions);
   // See Job::set_first_offsets(). Call it after restore().
   void set_first_offsets(const std::string& name, Uuid id, const std::vector<int64_t>& offsets);
-  // See Job::set_table_ends().
-  void set_table_ends(const std::string& name, Uuid id, const std::vector<int64_t>& ends);
+  // See Job::omit_superseded_records().
+  void omit_superseded_records(const std::string& name, const TableEnds& ends);
   // If true, find_start_offsets() must succeed before start().
   bool needs_start_offsets() const;
   runtime::Task<Result<void>> find_start_offsets(client::Patience patience);
@@ -61,7 +61,7 @@ class SourceFeed {
   // Moves the positions past the gaps of all topics (topic_gap.h), or after an error changes nothing. A topic that needs a
   // position which `from` does not provide stays as it is, so take() fails. Call it before start().
   runtime::Task<Result<std::vector<PassedGap>>> pass_gaps(std::optional<ResumePosition> from, client::Patience patience);
-  // Finds the records that set_table_ends() omits. Call it directly before start().
+  // Finds the records that omit_superseded_records() means. Call it directly before start().
   runtime::Task<void> find_omitted_records(runtime::StopToken stop);
   void start();
 
@@ -158,8 +158,7 @@ class SourceFeed {
     std::optional<MonoTime> target_set_at;
     std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
 
-    Uuid table_id;  // of set_table_ends()
-    EndOffsets table_ends;
+    std::optional<TableEnds> table_ends;
     SkippedOffsets omitted;  // until start()
 
     std::optional<EndOffsets> limit;

@@ -44,7 +44,7 @@ SkippedOffsets OffsetSet::skipped(Uuid topic) const {
   return skipped;
 }
 
-SupersededRecords::SupersededRecords(const SourceDefinition& source, EndOffsets ends, uint64_t bytes_max)
+SupersededRecords::SupersededRecords(const SourceDefinition& source, std::optional<EndOffsets> ends, uint64_t bytes_max)
     : source_(source), ends_(std::move(ends)), bytes_max_(bytes_max) {}
 
 void SupersededRecords::add(const SourceBatch& batch) {
@@ -57,7 +57,8 @@ void SupersededRecords::add(const SourceBatch& batch) {
     const Record record{RecordVersion::of(rows, partition_column, row), offsets.get<int64_t>(row)};
     bool is_bad = false;
     for (; !bad_fields.empty() && bad_fields.front().row == row; bad_fields = bad_fields.subspan(1)) is_bad = true;
-    if (Offset(record.offset) >= end_offset_of(ends_, PartitionIndex(static_cast<int32_t>(record.version.partition)))) continue;
+    const PartitionIndex partition(static_cast<int32_t>(record.version.partition));
+    if (ends_ && Offset(record.offset) >= end_offset_of(*ends_, partition)) continue;
     if (is_bad && source_.on_error != nullptr) continue;  // the policy must see it
     if (truncation_ && record.version.is_superseded_by(*truncation_)) {
       supersede(record);

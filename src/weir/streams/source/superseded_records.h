@@ -32,8 +32,8 @@ class OffsetSet {
 
 class SupersededRecords {
  public:
-  // Records from `ends` on are ignored. `source` outlives this.
-  SupersededRecords(const SourceDefinition& source, EndOffsets ends, uint64_t bytes_max);
+  // Records from `ends` on are ignored, if there are any. `source` outlives this.
+  SupersededRecords(const SourceDefinition& source, std::optional<EndOffsets> ends, uint64_t bytes_max);
 
   // The records of each partition arrive in order, with their hidden columns.
   void add(const SourceBatch& batch);
@@ -61,7 +61,7 @@ class SupersededRecords {
   void supersede(Key& key);
 
   const SourceDefinition& source_;
-  EndOffsets ends_;
+  std::optional<EndOffsets> ends_;
   uint64_t bytes_max_;
   uint64_t bytes_ = 0;
   size_t first_range_ = 0;

@@ -40,12 +40,13 @@ class ScanPass {
     const TopicProgress& progress = subscription_.reader->progress();
     const auto is_read = [&](const auto& entry) {
       const auto& [partition, at] = entry;
-      return at.end != kNoOffset &&
-             std::max(at.position.next, Offset(0)) >= std::min(at.end, end_offset_of(request_.ends, partition));
+      const Offset end = request_.ends ? std::min(at.end, end_offset_of(*request_.ends, partition)) : at.end;
+      return at.end != kNoOffset && std::max(at.position.next, Offset(0)) >= end;
     };
     return subscription_.failure || (progress.has_metadata && std::ranges::all_of(progress.partitions, is_read));
   }
   runtime::WaitQueue& wakeups() { return wakeups_; }
+  Uuid topic_id() const { return subscription_.reader->progress().id; }
   void close() {
     TopicReader* const reader = subscription_.reader;
     reader->remove(subscription_);
@@ -73,6 +74,7 @@ Task<SkippedOffsets> find_superseded_records(TopicReaders* readers, SupersededSc
         memory.set_buffer_bytes(records.bytes());
         (void)co_await pass.wakeups().wait(executor, Deadline::at(executor.now() + kSupersededScanPoll), stop);
       }
+      if (request.scan.id.is_zero()) request.scan.id = pass.topic_id();
       pass.close();
     } while (!records.end_pass() && !stop.stop_requested());
     if (found)

@@ -1,6 +1,7 @@
 // Reads a topic ahead of a job, to find the records that the job can omit (superseded_records.h).
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "weir/streams/source/topic_readers.h"
@@ -12,7 +13,7 @@ struct SupersededScan {
   TopicScan scan;
   std::vector<TopicSubscription::Source> sources;  // all have a key
   LogPositions start;
-  EndOffsets ends;
+  std::optional<EndOffsets> ends;  // nullopt for the end of the log
 };
 
 // Returns the records between `start` and `ends` that are superseded for all sources. After a stop, or an error that the job

@@ -24,6 +24,12 @@ inline Offset end_offset_of(const EndOffsets& ends, PartitionIndex partition) {
   return partition.value() < std::ssize(ends) ? ends[static_cast<size_t>(partition.value())] : Offset(0);
 }
 
+// Where the topic of a table ended at some time. Without offsets it stands for the end that a reader finds.
+struct TableEnds {
+  Uuid topic = {};
+  std::optional<EndOffsets> offsets = {};
+};
+
 struct PartitionProgress {
   LogPosition position;                      // may be past the last record, because of transaction markers and compaction
   Offset end = kNoOffset;                    // the last stable offset, or the end of the scan range; kNoOffset if not known
