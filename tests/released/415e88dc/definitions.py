@@ -161,6 +161,14 @@ GRANTS = [
     'GRANT finance TO USER alice, USER dave, GROUP "finance-team"',
     "GRANT analysts TO USER bob",
 ]
+# What 0.5.0 stores for those of GRANTS that are privileges of objects now.
+ACLS_OF_GRANTS = {
+    "GRANT SELECT ON orders TO finance, USER bob": [("Role:finance", "read", "orders"), ("bob", "read", "orders")],
+    "GRANT SELECT ON ALL TABLES IN SCHEMA dev TO analysts": [("Role:analysts", "read", "dev.*")],
+    "GRANT SELECT ON balances TO analysts": [("Role:analysts", "read", "balances")],
+    "GRANT INSERT ON account_events TO USER bob": [("bob", "write", "account_events")],
+    "GRANT SELECT ON session_view TO PUBLIC": [("*", "read", "session_view")],
+}
 ACLS = [
     ("deny", "dave", "read", "topic", "billing.invoiced"),
     ("allow", "bob", "all", "topic", "bobs_*"),

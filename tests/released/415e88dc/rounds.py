@@ -4,7 +4,7 @@ import hashlib
 import hmac
 import json
 
-from definitions import ACLS, EDITS, GRANTS, TEAM_LOADS, USERS
+from definitions import ACLS, ACLS_OF_GRANTS, EDITS, GRANTS, TEAM_LOADS, USERS
 from nodes import SECRET
 from released.a1ebaf20.rounds import BULK_KEYS_PER_EPOCH, bulk, events, items, readings, record, time_of
 from released.common.generating import delete_records, load
@@ -36,7 +36,10 @@ def grant_access(node):
     for user in USERS:
         node.add_user(user)
     for statement in GRANTS:
-        node.sql(statement.replace("CREATE ROLE", "CREATE ROLE IF NOT EXISTS"))
+        if statement not in ACLS_OF_GRANTS:
+            node.sql(statement.replace("CREATE ROLE", "CREATE ROLE IF NOT EXISTS"))
+        for user, operation, name in ACLS_OF_GRANTS.get(statement, ()):
+            node.command("acl", "allow", user, operation, "topic", name)
     for words in ACLS:
         node.command("acl", *words)
 
