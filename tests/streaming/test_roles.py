@@ -1,6 +1,7 @@
 """The SQL statements for roles and privileges, and the objects that a role owns."""
 
 import contextlib
+import json
 import subprocess
 import unittest
 import urllib.request
@@ -181,6 +182,11 @@ class ObjectPrivilegeTest(SecuredTest):
             "ALTER TABLE customers DROP COLUMN card",
         )
 
+    def produce(self, topic, key, value):
+        file = self.node.work / "record"
+        file.write_text(f"{key}|{json.dumps(value)}\n")
+        self.node.command("produce", topic, file, "-k", "|")
+
     def readable_topics(self, user):
         topics = [line.split()[0] for line in self.node.command("topic", "list").splitlines()[1:]]
         readable = []
@@ -246,7 +252,7 @@ class ObjectPrivilegeTest(SecuredTest):
     def test_messages_quote_no_earlier_row(self):
         admin = self.node.query
         admin("CREATE MATERIALIZED VIEW numbers AS SELECT city::int FROM customers", "REFRESH MATERIALIZED VIEW numbers")
-        self.node.produce("customers", [{"id": "invalid"}])
+        self.produce("customers", "invalid", {"id": "invalid"})
         admin("INSERT INTO customers SELECT i, '1' FROM generate_series(3, 100000) i", "DELETE FROM customers WHERE id = 2")
         admin("REFRESH MATERIALIZED VIEW numbers", "GRANT SELECT ON customers, numbers TO finance")
         alert = "CREATE ALERT billing.a AS SELECT id FROM customers WHERE city <> '1' NOTIFY email(to => 'a@b.example')"
@@ -261,7 +267,7 @@ class ObjectPrivilegeTest(SecuredTest):
         self.eventually(lambda: admin("SHOW CREATE ALERT billing.large")[0].startswith("-- paused"))
         admin("INSERT INTO orders SELECT i, 0 FROM generate_series(4, 300000) i", "DELETE FROM orders WHERE id = 2")
         admin("INSERT INTO orders VALUES (3, 300)", "GRANT SELECT ON orders TO finance")
-        self.eventually(lambda: admin("SELECT row->>'id' FROM weir.firings"), ["3"])
+        self.eventually(lambda: admin("SELECT data->>'id' FROM weir.firings"), ["3"])
 
     def test_a_waiting_sink_does_not_keep_an_earlier_definition(self):
         """Fails if a sink goes on receiving what an edit has removed from a view or a source that its owner may read."""
@@ -270,7 +276,7 @@ class ObjectPrivilegeTest(SecuredTest):
             "CREATE OR REPLACE MATERIALIZED VIEW shared AS SELECT id, max({}) AS card FROM pay GROUP BY id",
         )
         self.node.create_topic("cards")
-        self.node.produce("cards", [{"id": 1, "card": "old"}])
+        self.produce("cards", "1", {"id": 1, "card": "old"})
         source = "CREATE OR REPLACE SOURCE {} (id int{}) WITH (topic = 'cards')"
         admin(source.format("pay", ", card text"), source.format("raw", ", card text"), view.format("card"))
         admin("GRANT SELECT ON shared, raw TO finance")
@@ -280,18 +286,16 @@ class ObjectPrivilegeTest(SecuredTest):
         sinks = ("billing.of_view", "billing.of_source")
 
         def written():
-            return [
-                admin(f"SELECT count(*), count(*) FILTER (WHERE r::text ~ 'secret') FROM topics.\"{sink}\" r") for sink in sinks
-            ]
+            return admin(*(f'SELECT count(*) FROM topics."{sink}"' for sink in sinks))
 
-        self.eventually(written, [["1|0"]] * 2)
-        self.node.command("topic", "delete-records", "cards", "--before", "now", "--yes")
+        self.eventually(written, ["1", "1"])
+        self.node.command("topic", "delete-records", "cards", "--before", "end")
         admin(view.format("left(card, 1)"), source.format("raw", ""))
-        self.node.produce("cards", [{"id": 2, "card": "secret"}])
+        self.produce("cards", "2", {"id": 2, "card": "secret"})
         self.eventually(lambda: admin("SELECT card FROM shared"), ["s"])
         for sink in sinks:
             self.assertIn(f'run ALTER SINK "{sink}" ACCEPT', self.query_as("alice", f"SHOW CREATE SINK {sink}")[0])
-        self.assertEqual(written(), [["1|0"]] * 2)
+        self.assertEqual(written(), ["1", "1"])
         self.query_as("alice", "ALTER SINK billing.of_view ACCEPT")
         self.eventually(lambda: admin('SELECT card FROM topics."billing.of_view" WHERE id = 2'), ["s"])
 
