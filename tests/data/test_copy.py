@@ -60,7 +60,7 @@ SPREADSHEETS = {
     "clean": CLEAN.encode(),
     "byte order mark": CLEAN.encode("utf-8-sig"),
     "tabs": TABS.encode(),
-    "Windows": SEMICOLONS.encode("cp1252"),
+    "semicolons": SEMICOLONS.encode(),
     "old Mac": CLEAN.replace("\n", "\r").encode(),
     "named delimiter": ("sep=;\n" + SEMICOLONS).encode(),
     "titles and empty rows": ("Prices;;\nExported:;2026-03-29\n\n;;\n" + SEMICOLONS + ";;\n\n# end\n").encode(),
@@ -174,6 +174,8 @@ class CopyTest(NodeTest):
                 done = load(data)
                 self.assertEqual(done.stdout.splitlines(), ["1|Käse|1234.50", "2|a;b, c|", "3||0.25"], done.stderr)
                 self.assertEqual("precedes the header" in done.stderr, name in ("titles and empty rows", "other headings"))
+        self.assertIn("as in ENCODING 'WIN1252'", load(SEMICOLONS.encode("cp1252")).stderr)
+        self.assertIn("1|Käse|1234.50", load(SEMICOLONS.encode("cp1252"), ", encoding 'WIN1252'").stdout)
         ambiguous = b"id;name;price\n1;a;1.234\n"
         self.assertIn('line 2, column price: "1.234" is ambiguous', load(ambiguous).stderr)
         self.assertEqual(load(ambiguous, ", decimal comma").stdout, "1|a|1234.00\n")

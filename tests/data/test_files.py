@@ -10,7 +10,7 @@ from support.waiting import WAIT_SECONDS
 
 CLEAN = 'id,name,zip,price\n1,"Hat, red",01234,1234.50\n2,Café,99999,\n'
 GERMAN = "Preise;;;\r\n;;;\r\nid;name;zip;price\r\n1;Hat, red;01234;1.234,50\r\n\r\n2;Café;99999;\r\n"
-VARIANTS = [CLEAN.encode(), CLEAN.encode("utf-8-sig"), GERMAN.encode("cp1252"), GERMAN.replace(";", "\t").encode("utf-16")]
+VARIANTS = [CLEAN.encode(), CLEAN.encode("utf-8-sig"), GERMAN.encode(), GERMAN.replace(";", "\t").encode("utf-16")]
 RECORDS = ['{"id":1,"name":"Hat, red","zip":"01234","price":1234.50}', '{"id":2,"name":"Café","zip":"99999","price":null}']
 
 
@@ -57,6 +57,17 @@ class Files(NodeTest):
             self.assertEqual((status, response["stored"]), (200, 2))
         self.assertIn("line 1: skipped, because the header is on line 3", response["warnings"])
         self.assertEqual(self.stored(), RECORDS * len(VARIANTS) * 3)
+
+    def test_another_encoding_must_be_named(self):
+        """Fails if an encoding is guessed, or a part of the file is stored before the error."""
+        windows = GERMAN.encode("cp1252")
+        self.assert_fails(
+            self.produce("--input", "csv", stdin=windows), "line 6", "--encoding windows-1252", "nothing was stored"
+        )
+        self.assertRegex(self.post(windows)[1]["error"], "^line 6: .*encoding=windows-1252; no records were stored")
+        self.assertTrue(self.produce("--input", "csv", "--encoding", "windows-1252", stdin=windows)[0])
+        self.assertEqual(self.post(windows, content_type="text/csv; charset=windows-1252")[0], 200)
+        self.assertEqual(self.stored(), RECORDS * 2)
 
     def test_day_first_dates(self):
         """Property: a date is read in the order that its column shows or an option gives. Fails if an order is guessed."""

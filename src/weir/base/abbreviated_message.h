@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "weir/base/utf8.h"
+
 namespace weir {
 
 // Replaces the middle of a long message with "...", between UTF-8 characters.
@@ -11,8 +13,8 @@ inline std::string abbreviated_message(std::string message) {
   if (message.size() <= 4 * kKeptBytes) return message;
   size_t head = kKeptBytes;
   size_t tail = message.size() - kKeptBytes;
-  while (head > 0 && (message[head] & 0xC0) == 0x80) --head;
-  while (tail < message.size() && (message[tail] & 0xC0) == 0x80) ++tail;
+  head = character_start(message, head);
+  while (tail < message.size() && is_utf8_continuation(message[tail])) ++tail;
   return message.substr(0, head) + "..." + message.substr(tail);
 }
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/base/text_file.h"
+#include "weir/base/utf8.h"
 
 namespace weir {
 namespace {

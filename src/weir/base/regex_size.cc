@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 
 namespace weir {
 namespace {
@@ -71,7 +72,7 @@ RegexToken first_regex_token(std::string_view pattern) {
     default: break;
   }
   size_t length = 1;
-  while (length < pattern.size() && (pattern[length] & 0xC0) == 0x80) ++length;
+  while (length < pattern.size() && is_utf8_continuation(pattern[length])) ++length;
   return {kAtom, pattern.substr(0, length)};
 }
 

@@ -1,7 +1,6 @@
-// Decodes text files: UTF-8 with or without a byte order mark, and UTF-16, which Windows programs write.
+// Decodes text files: UTF-8, or the encoding of a byte order mark.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -9,12 +8,9 @@
 
 namespace weir {
 
-// Appends the UTF-8 encoding of code point `code`.
-void append_utf8(std::string& to, uint32_t code);
-
 // Converts to UTF-8 without a byte order mark. Line endings are unchanged.
-// Errors: kMalformedFile for UTF-32, invalid or truncated UTF-16, and binary data (a zero byte).
-Result<std::string> text_of_file(std::string bytes);
+// Errors: kMalformedFile for invalid or truncated UTF-16 or UTF-32, and for binary data (a zero byte).
+Result<std::string> text_of_file(std::string_view bytes);
 
 // For streamed input: returns the first chunk without its byte order mark.
 // Errors: kMalformedFile for UTF-16 and UTF-32; the message explains how to convert the input.

@@ -1,8 +1,9 @@
-// Strict UTF-8 decoding: rejects overlong forms, surrogates and code points above U+10FFFF. Pure.
+// UTF-8. Decoding is strict: it rejects overlong forms, surrogates and code points above U+10FFFF. Pure.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace weir {
@@ -18,5 +19,16 @@ Character first_character(std::string_view text);
 
 // Whether all of `text` is valid UTF-8.
 bool is_utf8(std::string_view text);
+
+// Appends the encoding of a code point.
+void append_utf8(std::string& to, uint32_t code);
+
+// Whether the byte is part of a character that begins before it.
+constexpr bool is_utf8_continuation(char byte) { return (static_cast<uint8_t>(byte) & 0xC0) == 0x80; }
+// The start of the character at `at`, which may be the end of `text`. Cutting the text there splits no character.
+constexpr size_t character_start(std::string_view text, size_t at) {
+  while (at > 0 && at < text.size() && is_utf8_continuation(text[at])) --at;
+  return at;
+}
 
 }  // namespace weir

@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
-#include "weir/codec/text_decoder.h"
+#include "weir/base/text_decoder.h"
 #include "weir/intake/json_scan.h"
 #include "weir/intake/record_array.h"
 #include "weir/intake/record_splitter.h"
@@ -29,7 +29,7 @@ class CsvInputRecords final : public InputRecords {
 
 // One pass over a JSON array.
 struct JsonArrayPass {
-  codec::TextDecoder decoder;
+  TextDecoder decoder;
   std::optional<intake::RecordArray> array;
   intake::RecordSplitter splitter{true};
   uint64_t elements = 0;

@@ -1,10 +1,10 @@
 #include "weir/client/admin.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/protocol/create_partitions.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/protocol/delete_records.h"
@@ -133,13 +133,12 @@ Task<Result<void>> Admin::create_partitions(std::string topic, int32_t count, Pa
 
 Task<Result<ConnectionPtr>> Admin::broker_for(const Resource& resource, Patience patience) {
   if (resource.type != ResourceType::kBroker || resource.name.empty()) co_return co_await cluster_.any_broker(patience);
-  int32_t id = -1;
-  const char* end = resource.name.data() + resource.name.size();
-  if (std::from_chars(resource.name.data(), end, id).ptr != end) {
+  const auto id = parse_integer<int32_t>(resource.name);
+  if (!id) {
     co_return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a valid broker id", resource.name));
   }
   if (cluster_.brokers().empty()) WEIR_CO_CHECK(co_await cluster_.all_topics(patience));
-  co_return co_await cluster_.broker(BrokerId(id), rpc::Lane::kQuick, patience);
+  co_return co_await cluster_.broker(BrokerId(*id), rpc::Lane::kQuick, patience);
 }
 
 Task<Result<std::vector<ConfigEntry>>> Admin::describe_configs(Resource resource, Patience patience) {

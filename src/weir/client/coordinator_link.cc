@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/rpc/jitter.h"
+
 namespace weir::client {
 
 Task<Result<ConnectionPtr>> CoordinatorLink::connect(Patience patience) {

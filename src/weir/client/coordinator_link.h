@@ -7,6 +7,7 @@
 // Errors: the coordinator's errors; kDeadlineExceeded with the last failure; kCancelled; kUnsupportedVersion.
 #pragma once
 
+#include "weir/base/backoff.h"
 #include "weir/client/coordinator.h"
 
 namespace weir::client {
@@ -15,7 +16,7 @@ class CoordinatorLink {
  public:
   // The backoff after CONCURRENT_TRANSACTIONS. That error lasts only milliseconds, while the previous transaction's markers are
   // written.
-  static constexpr rpc::Backoff kMarkersBackoff{.first = 2ms, .max = 100ms};
+  static constexpr Backoff kMarkersBackoff{.first = 2ms, .max = 100ms};
 
   CoordinatorLink(Cluster& cluster, std::string name, Coordinated type)
       : cluster_(cluster), name_(std::move(name)), type_(type) {}

@@ -1,10 +1,10 @@
 #include "weir/client/produce.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/client/admin.h"
 #include "weir/protocol/metadata.h"
 #include "weir/protocol/init_producer_id.h"
@@ -33,9 +33,7 @@ Task<std::optional<size_t>> batch_bytes_max(Cluster& cluster, std::string topic,
   if (!configs) co_return std::nullopt;
   const auto found = std::ranges::find(*configs, "max.message.bytes", &ConfigEntry::name);
   if (found == configs->end() || !found->value) co_return std::nullopt;
-  size_t bytes = 0;
-  const auto [end, problem] = std::from_chars(found->value->data(), found->value->data() + found->value->size(), bytes);
-  co_return problem == std::errc() ? std::optional(bytes) : std::nullopt;
+  co_return parse_integer<size_t>(*found->value);
 }
 
 Task<Result<std::vector<ProducedPartition>>> produce(ConnectionPtr leader, TopicPtr topic, std::vector<ReadyBatch> batches, int16_t acks,

@@ -32,10 +32,12 @@ Result<void> CsvOptions::set(std::string_view name, std::string_view value) {
     date_order = date_order_named(value);
     if (!date_order) return invalid("dmy or mdy");
   } else if (name == "encoding") {
-    if (word == "utf-8" || word == "utf8" || word == "us-ascii" || word.starts_with("utf-16"))
-      encoding = CsvEncoding::kUtf8;  // TextDecoder recognizes and converts UTF-16
+    if (word == "utf-8" || word == "utf8" || word == "us-ascii")
+      encoding = Encoding::kUtf8;
+    else if (word.starts_with("utf-16"))
+      encoding = word == "utf-16be" ? Encoding::kUtf16Big : Encoding::kUtf16;
     else if (word == "windows-1252" || word == "cp1252" || word == "iso-8859-1" || word == "latin1")
-      encoding = CsvEncoding::kWindows1252;
+      encoding = Encoding::kWindows1252;
     else
       return invalid("utf-8, utf-16 or windows-1252; convert other encodings with iconv");
   } else if (name == "skip-lines") {

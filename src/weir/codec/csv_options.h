@@ -8,11 +8,10 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/text_decoder.h"
 #include "weir/codec/csv_date.h"
 
 namespace weir::codec {
-
-enum class CsvEncoding : uint8_t { kDetect, kUtf8, kWindows1252 };
 
 struct CsvOptions {
   static constexpr char kNoDelimiter = '\n';  // each line is one field
@@ -22,9 +21,9 @@ struct CsvOptions {
   std::optional<char> delimiter;
   std::optional<char> decimal_mark;
   std::optional<DateOrder> date_order;
-  CsvEncoding encoding = CsvEncoding::kDetect;  // a byte order mark takes precedence
-  std::optional<uint64_t> skip_lines;           // if set, the next row is the header
-  std::vector<std::string> columns;             // if set, there is no header
+  Encoding encoding = Encoding::kUtf8;  // a byte order mark takes precedence
+  std::optional<uint64_t> skip_lines;   // if set, the next row is the header
+  std::vector<std::string> columns;     // if set, there is no header
   std::vector<std::string> text_columns;
   bool is_in_url = false;  // how messages spell an option
 

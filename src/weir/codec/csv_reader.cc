@@ -152,8 +152,7 @@ void CsvReader::add(std::string_view piece) {
   buffer_.erase(0, std::exchange(position_, 0));
   if (decoder_error_) return;
   if (const Result<void> added = decoder_.add(piece, buffer_); !added) decoder_error_ = added.error();
-  if (decoder_.is_unicode()) options_.encoding = CsvEncoding::kUtf8;
-  is_ended_ = piece.empty();
+  is_ended_ = piece.empty() && !decoder_error_;
 }
 
 // Skips the lines before the first row and finds the delimiter. Returns false if it needs more input.
@@ -182,30 +181,23 @@ Result<bool> CsvReader::read_start() {
   return true;
 }
 
-Result<void> CsvReader::decode(std::string& text) {
+Result<void> CsvReader::check_text(std::string_view text) const {
   if (std::ranges::all_of(text, [](char c) { return c != '\0' && static_cast<uint8_t>(c) < 0x80; })) return {};
-  if (text.contains('\0')) return invalid_csv("the input is not text: it contains a zero byte");
-  const CsvEncoding found = is_utf8(text) ? CsvEncoding::kUtf8 : CsvEncoding::kWindows1252;
-  if (options_.encoding == CsvEncoding::kDetect) {
-    options_.encoding = found;
-    encoding_line_ = line_;
-  }
-  if (found != options_.encoding && encoding_line_ != 0) {
-    return invalid_csv(
-        fmt::format("the encoding is ambiguous: line {} has UTF-8, but line {} has bytes that are not UTF-8; save "
-                    "the file as UTF-8, or specify {}",
-                    found == CsvEncoding::kUtf8 ? line_ : encoding_line_, found == CsvEncoding::kUtf8 ? encoding_line_ : line_,
-                    options_.spelled("encoding", "windows-1252")));
-  }
-  if (options_.encoding == CsvEncoding::kWindows1252)
-    text = from_windows_1252(text);
-  else if (found != CsvEncoding::kUtf8)
-    return invalid_csv("the input is declared as UTF-8, but the row is not valid UTF-8");
-  return {};
+  if (text.contains('\0'))
+    return invalid_csv("the row contains a zero byte; if the input is UTF-16, specify " + options_.spelled("encoding", "utf-16"));
+  if (is_utf8(text)) return {};
+  return invalid_csv("the row is not valid UTF-8; save the file as UTF-8, or specify its encoding, as in " +
+                     options_.spelled("encoding", "windows-1252"));
 }
 
+// The rows before a decoding error are returned first, so that the error has its line.
 Result<bool> CsvReader::next(CsvRow& row) {
-  if (decoder_error_) return fail(*decoder_error_);
+  WEIR_TRY(const bool has_row, read_row(row));
+  if (!has_row && decoder_error_) return fail(*decoder_error_);
+  return has_row;
+}
+
+Result<bool> CsvReader::read_row(CsvRow& row) {
   if (!is_ended_ && unread().size() < wanted_bytes_) return false;
   if (!has_begun_) {
     WEIR_TRY(has_begun_, read_start());
@@ -219,7 +211,7 @@ Result<bool> CsvReader::next(CsvRow& row) {
     return invalid_csv(fmt::format("the row is larger than {} MiB; a closing quote may be missing", kRowBytesMax >> 20));
   wanted_bytes_ = bytes == 0 && text.size() > kCsvHeadBytes ? std::min(2 * text.size(), kRowBytesMax + 1) : 0;
   if (bytes == 0) return false;
-  for (CsvField& field : row.fields) WEIR_CHECK(decode(field.text));
+  for (const CsvField& field : row.fields) WEIR_CHECK(check_text(field.text));
   row.line = line_;
   line_ += count_csv_line_ends(text.substr(0, bytes));
   position_ += bytes;

@@ -1,11 +1,10 @@
-// Splits streamed CSV into rows of UTF-8 fields. It detects the encoding and the delimiter unless they are given. No I/O.
+// Splits streamed CSV into rows of UTF-8 fields. It detects the delimiter unless that is given. No I/O.
 //
 // Owner: the reader of one input.
 //
 // Input: RFC 4180, and these deviations from it:
 // - Lines end in LF, CR LF or CR. A first line such as "sep=;" names the delimiter.
 // - A quote that does not start a field is an ordinary character. Spaces around a quoted field are ignored.
-// - The text is UTF-8, UTF-16 or Windows-1252. Without a byte order mark, the first field that is not ASCII decides.
 //
 // Invariants: the rows do not depend on how the input is divided into pieces.
 #pragma once
@@ -18,8 +17,8 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/text_decoder.h"
 #include "weir/codec/csv_options.h"
-#include "weir/codec/text_decoder.h"
 
 namespace weir::codec {
 
@@ -47,24 +46,22 @@ class CsvReader {
 
   uint64_t line() const { return line_; }
   bool is_ended() const { return is_ended_; }
-  // Includes the delimiter and the encoding, once they are detected.
+  // Includes the delimiter, once it is detected.
   const CsvOptions& options() const { return options_; }
-  // The line from which the encoding was detected, or 0.
-  uint64_t encoding_line() const { return encoding_line_; }
 
  private:
   std::string_view unread() const { return std::string_view(buffer_).substr(position_); }
   Result<bool> read_start();
-  Result<void> decode(std::string& text);
+  Result<bool> read_row(CsvRow& row);
+  Result<void> check_text(std::string_view text) const;
 
   CsvOptions options_;
-  TextDecoder decoder_;
+  TextDecoder decoder_{options_.encoding};
   std::optional<Error> decoder_error_;
   std::string buffer_;
   size_t position_ = 0;
   size_t wanted_bytes_ = 0;  // an incomplete long row is scanned again when this many bytes are unread
   uint64_t line_ = 1;
-  uint64_t encoding_line_ = 0;
   bool has_begun_ = false;
   bool is_ended_ = false;
 };

@@ -197,8 +197,6 @@ std::vector<std::string> CsvTable::notes() const {
   note(repeated_headers_, "skipped as a repeated header");
   note(short_rows_, "fewer fields than columns; the missing values are null");
   note(totals_, "looks like a total, but is read as an ordinary row");
-  if (reader_.encoding_line() != 0 && options().encoding == CsvEncoding::kWindows1252)
-    note({1, reader_.encoding_line()}, "not UTF-8, so the input is read as Windows-1252");
   return notes;
 }
 

@@ -47,7 +47,7 @@ Result<std::string> read_whole_file(const std::string& path, size_t bytes_max) {
 
 Result<std::string> read_text_file(const std::string& path, size_t bytes_max) {
   WEIR_TRY(std::string bytes, read_whole_file(path, bytes_max));
-  Result<std::string> text = text_of_file(std::move(bytes));
+  Result<std::string> text = text_of_file(bytes);
   if (!text) return fail(text.error().within(path));
   return text;
 }
@@ -55,7 +55,7 @@ Result<std::string> read_text_file(const std::string& path, size_t bytes_max) {
 Result<std::string> read_text_input(size_t bytes_max) {
   constexpr const char* kName = "standard input";
   WEIR_TRY(std::string bytes, read_to_end(STDIN_FILENO, kName, bytes_max));
-  Result<std::string> text = text_of_file(std::move(bytes));
+  Result<std::string> text = text_of_file(bytes);
   if (!text) return fail(text.error().within(kName));
   return text;
 }

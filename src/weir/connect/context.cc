@@ -77,7 +77,7 @@ Result<std::string> read_secret_file(const std::string& path, const std::string&
   WEIR_TRY(std::string bytes, file->read(0, kSecretFileBytesMax + 1));
   if (bytes.size() > kSecretFileBytesMax)
     return fail(ErrorCode::kOutputTooLarge, fmt::format("\"{}\" is larger than {} bytes", path, kSecretFileBytesMax));
-  Result<std::string> text = text_of_file(std::move(bytes));
+  Result<std::string> text = text_of_file(bytes);
   if (!text) return fail(ErrorCode::kMalformedFile, fmt::format("\"{}\" is not a text file", path));
   if (key.empty()) return text->substr(0, text->find_last_not_of("\r\n") + 1);
   const Result<std::vector<Property>> properties = parse_property_lines(*text);

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 
+#include "weir/base/backoff.h"
 #include "weir/base/sql_state.h"
 #include "weir/postgres/server_error.h"
-#include "weir/rpc/backoff.h"
+#include "weir/rpc/jitter.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::connect {
@@ -36,7 +37,7 @@ std::string on_one_line(std::string message) {
 
 Duration Retry::delay_after(int failures, runtime::Random& random) {
   constexpr int kFailuresMax = 16;  // the delay has long reached its maximum
-  return std::min(rpc::jittered(rpc::Backoff{kDelayMin, kDelayMax}.after(std::min(failures, kFailuresMax)), random), kDelayMax);
+  return std::min(rpc::jittered(Backoff{kDelayMin, kDelayMax}.after(std::min(failures, kFailuresMax)), random), kDelayMax);
 }
 
 runtime::Task<bool> Retry::after_failure(Error error, runtime::StopToken stop) {

@@ -18,7 +18,7 @@ constexpr size_t kSqlBytesMax = 1 << 20;
 http::RouteOptions sql_body() { return {.content_types = kSqlTypes, .body_bytes_max = kSqlBytesMax}; }
 
 Result<std::string> sql_of(http::Request& request) {
-  Result<std::string> sql = text_of_file(std::move(request.body));
+  Result<std::string> sql = text_of_file(request.body);
   if (!sql) return fail(SqlState::kCharacterNotInRepertoire, "could not read the SQL text: " + sql.error().message());
   return sql;
 }

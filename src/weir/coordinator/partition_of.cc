@@ -1,6 +1,7 @@
 #include "weir/coordinator/partition_of.h"
 
 #include "weir/base/assert.h"
+#include "weir/base/utf8.h"
 
 namespace weir::coordinator {
 namespace {
@@ -16,7 +17,7 @@ uint32_t next_code_point(std::string_view text, size_t& at) {
   if (more == 0) return kReplacement;
   uint32_t point = first & (0x3fu >> more);
   for (int i = 0; i < more; ++i) {
-    if (at >= text.size() || (byte(at) & 0xc0) != 0x80) return kReplacement;
+    if (at >= text.size() || !is_utf8_continuation(text[at])) return kReplacement;
     point = point << 6 | (byte(at++) & 0x3fu);
   }
   return point > 0x10ffff ? kReplacement : point;

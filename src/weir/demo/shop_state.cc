@@ -1,9 +1,8 @@
 #include "weir/demo/shop_state.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/client/consumer.h"
 
 namespace weir::demo {
@@ -21,11 +20,9 @@ void declare_group(OptionList& options, ShopGroup& into) {
 std::string state_reference(Offset state) { return fmt::format("{}{}", kStateMark, state); }
 
 Result<Offset> parse_state_reference(std::string_view metadata) {
-  int64_t offset = -1;
-  const char* end = metadata.data() + metadata.size();
-  const bool is_one = metadata.starts_with(kStateMark) && std::from_chars(metadata.data() + kStateMark.size(), end, offset).ptr == end && offset >= 0;
-  if (!is_one) return fail(ErrorCode::kCorruptMessage, fmt::format("a committed offset of the group has no state reference in its metadata: \"{}\"", metadata));
-  return Offset(offset);
+  const auto offset = metadata.starts_with(kStateMark) ? parse_integer<int64_t>(metadata.substr(kStateMark.size()), {.min = 0}) : std::nullopt;
+  if (!offset) return fail(ErrorCode::kCorruptMessage, fmt::format("a committed offset of the group has no state reference in its metadata: \"{}\"", metadata));
+  return Offset(*offset);
 }
 
 Task<Result<ShopTally>> read_state(client::Cluster& cluster, std::string state_topic, PartitionIndex partition, client::Committed committed,

@@ -75,11 +75,11 @@ std::unexpected<Error> bad_value(const ConfigOption& option, std::string_view te
 Result<ConfigValue> parse_whole(const ConfigOption& option, std::string_view text) {
   std::string_view digits = text;
   if (digits.starts_with('+') && digits.size() > 1 && digits[1] != '-') digits.remove_prefix(1);
-  int64_t value = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
+  const std::optional<int64_t> parsed = parse_integer<int64_t>(digits);
+  const int64_t value = parsed.value_or(0);
   const Limits limits = whole_limits(option);
   const bool gzip_ok = option.check.kind != ConfigCheck::Kind::kGzipLevel || value == -1 || (value >= 1 && value <= 9);
-  if (error == std::errc() && end == digits.data() + digits.size() && !digits.empty() && value >= limits.low &&
+  if (parsed && value >= limits.low &&
       value <= limits.high && gzip_ok) {
     return ConfigValue(value);
   }

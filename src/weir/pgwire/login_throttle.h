@@ -6,6 +6,7 @@
 #include <map>
 #include <string_view>
 
+#include "weir/base/backoff.h"
 #include "weir/base/time.h"
 
 namespace weir::pgwire {
@@ -24,7 +25,7 @@ class LoginThrottle {
     }
     Entry& entry = entries_[key_of(address, user)];
     const bool is_new = entry.delay == Duration::zero() || entry.last + kExpiry <= now;
-    entry.delay = is_new ? kDelayMin : std::min(kDelayMax, 2 * entry.delay);
+    entry.delay = Backoff{kDelayMin, kDelayMax}.next(is_new ? Duration() : entry.delay);
     entry.last = now;
     return entry.delay;
   }

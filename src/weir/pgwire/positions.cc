@@ -1,15 +1,13 @@
 #include "weir/pgwire/positions.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
+#include "weir/base/utf8.h"
+
 namespace weir::pgwire {
-namespace {
-
-bool is_first_byte(char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }
-
-}  // namespace
 
 std::unexpected<Error> fail_with_hint(SqlState state, std::string summary, std::string hint) {
   const Error error(state, fmt::format("{}\n{}", summary, hint));
@@ -20,14 +18,14 @@ std::optional<size_t> error_offset(const Error& error, std::string_view text) {
   if (error.sql_detail() == nullptr || error.sql_detail()->position == 0) return std::nullopt;
   uint32_t left = error.sql_detail()->position;
   for (size_t offset = 0; offset < text.size(); ++offset) {
-    if (is_first_byte(text[offset]) && --left == 0) return offset;
+    if (!is_utf8_continuation(text[offset]) && --left == 0) return offset;
   }
   return text.size();
 }
 
 Error with_position(const Error& error, std::string_view text, size_t offset) {
   SqlDetail detail = error.sql_detail() != nullptr ? *error.sql_detail() : SqlDetail{.summary = error.message()};
-  detail.position = static_cast<uint32_t>(std::ranges::count_if(text.substr(0, offset), is_first_byte)) + 1;
+  detail.position = static_cast<uint32_t>(std::ranges::count_if(text.substr(0, offset), std::not_fn(is_utf8_continuation))) + 1;
   return error.with(std::move(detail));
 }
 

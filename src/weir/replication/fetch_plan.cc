@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/base/backoff.h"
 
 namespace weir::replication {
 namespace {
@@ -33,7 +34,7 @@ std::optional<FetchPosition> FetchPlan::next(const FollowerLog& log, bool synced
 }
 
 void FetchPlan::back_off(MonoTime now) {
-  delay_ = std::clamp(delay_ * 2, kInitialBackoff, kMaxBackoff);
+  delay_ = Backoff{kInitialBackoff, kMaxBackoff}.next(delay_);
   ready_at_ = now + delay_;
 }
 

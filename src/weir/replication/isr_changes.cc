@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "weir/base/backoff.h"
 #include "weir/protocol/alter_partition.h"
 #include "weir/replication/partition_manager.h"
 
@@ -40,7 +41,7 @@ Task<void> IsrChanges::run(metadata::ControllerLink& controller, runtime::StopTo
       delay = {};
       continue;
     }
-    delay = std::clamp(delay * 2, kInitialBackoff, kMaxBackoff);
+    delay = Backoff{kInitialBackoff, kMaxBackoff}.next(delay);
     const Result<void> slept = co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + delay, stop);
     if (!slept) co_return;
   }

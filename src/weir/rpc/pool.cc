@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/rpc/jitter.h"
 #include "weir/runtime/stop_forwarder.h"
 
 namespace weir::rpc {

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "weir/rpc/backoff.h"
+#include "weir/base/backoff.h"
 #include "weir/rpc/network_connection.h"
 
 namespace weir::rpc {

@@ -1,8 +1,8 @@
 #include "weir/runtime/network.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "weir/base/text.h"
 #include "weir/runtime/disk.h"
 
 namespace weir::runtime {
@@ -33,10 +33,9 @@ std::optional<Endpoint> Endpoint::parse(std::string_view text) {
     if (host.find_first_of(": /") != std::string_view::npos) return std::nullopt;
     text.remove_prefix(colon + 1);
   }
-  Endpoint endpoint{std::string(host), 0};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), endpoint.port);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return endpoint;
+  const auto port = parse_integer<uint32_t>(text, {.max = UINT16_MAX});
+  if (!port) return std::nullopt;
+  return Endpoint{std::string(host), static_cast<uint16_t>(*port)};
 }
 
 Task<Result<void>> Stream::write_file(const FileRange& range) {

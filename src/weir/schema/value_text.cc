@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/utf8.h"
 #include "weir/codec/json_writer.h"
 #include "weir/schema/limits.h"
 
@@ -58,7 +59,7 @@ std::unexpected<Error> json_too_large(size_t bytes_max) {
 
 std::string shortened(std::string_view text, size_t bytes_max) {
   if (text.size() <= bytes_max) return std::string(text);
-  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
+  bytes_max = character_start(text, bytes_max);
   return std::string(text.substr(0, bytes_max)) + "...";
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "weir/base/backoff.h"
 #include "weir/security/stored_credentials.h"
 
 namespace weir::server {
@@ -29,9 +30,7 @@ Duration FailedLogins::count(std::string_view address, std::string_view user, Du
   }
   int doublings = failure(key_of('a', address, "")).count++;
   if (!user.empty()) doublings = std::max(doublings, failure(key_of('u', "", user)).count++);
-  Duration wait = initial_delay;
-  for (; doublings > 0 && wait < kDelayMax; --doublings) wait *= 2;
-  wait = std::max(initial_delay, std::min(wait, kDelayMax));
+  const Duration wait = Backoff{initial_delay, std::max(initial_delay, kDelayMax)}.after(doublings + 1);
   if (!user.empty()) failure(key_of('b', address, user)).retry_at = now + wait;
   return wait;
 }

@@ -1,5 +1,6 @@
 #include "weir/tier/tiered_partition.h"
 
+#include "weir/base/backoff.h"
 #include "weir/tier/log_restore.h"
 
 namespace weir::tier {
@@ -148,7 +149,8 @@ Task<void> TieredPartition::run(std::shared_ptr<TieredPartition> self) {
     if (may_skip_offsets) self->trend_ = {*self->partition_, executor.now()};
     self->trend_.sample(*self->partition_, executor.now());
     const Duration interval = self->config_.task_interval;
-    backoff = next ? kStepBackoffMin : std::min({2 * backoff, kStepBackoffMax, std::max(interval, kStepBackoffMin)});
+    backoff =
+        next ? kStepBackoffMin : Backoff{kStepBackoffMin, std::clamp(interval, kStepBackoffMin, kStepBackoffMax)}.next(backoff);
     if (!next) {
       (void)co_await runtime::sleep_until(executor, executor.now() + backoff, role.stop());
     } else if (*next == Next::kWait) {

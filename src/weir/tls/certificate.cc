@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/text_file.h"
 #include "weir/base/utf8.h"
 #include "weir/tls/openssl.h"
 
@@ -51,7 +50,7 @@ std::string readable_utf8(std::string_view bytes) {
     for (int more = lead >= 0xf0   ? 2
                     : lead >= 0xe0 ? 1
                                    : 0;
-         more > 0 && !bytes.empty() && (bytes.front() & 0xc0) == 0x80; --more) {
+         more > 0 && !bytes.empty() && is_utf8_continuation(static_cast<char>(bytes.front())); --more) {
       bytes.remove_prefix(1);
     }
   }

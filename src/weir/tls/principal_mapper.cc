@@ -9,7 +9,6 @@
 
 #include "weir/base/abbreviated_message.h"
 #include "weir/base/regex_size.h"
-#include "weir/base/text_file.h"
 #include "weir/base/utf8.h"
 
 namespace weir::tls {

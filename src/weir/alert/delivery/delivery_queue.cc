@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/backoff.h"
+
 namespace weir::alert {
 
 Duration retry_backoff(uint32_t failures, uint64_t random) {
-  const uint32_t doublings = std::min<uint32_t>(failures == 0 ? 0 : failures - 1, 16);
-  const Duration backoff = std::min<Duration>(kBackoffMin * (int64_t{1} << doublings), kBackoffMax);
+  const Duration backoff = Backoff{kBackoffMin, kBackoffMax}.after(std::max(failures, 1U));
   return backoff - backoff / 5 * static_cast<int64_t>(random % 1000) / 1000;
 }
 

@@ -7,6 +7,7 @@
 #include "weir/alert/delivery/domain_name.h"
 #include "weir/base/loopback.h"
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/codec/percent.h"
 
 namespace weir::alert {
@@ -29,7 +30,7 @@ bool is_mailbox(std::string_view mail) {
 
 size_t character_bytes(std::string_view text) {
   size_t size = 1;
-  while (size < text.size() && size < 4 && (static_cast<uint8_t>(text[size]) & 0xc0) == 0x80) ++size;
+  while (size < text.size() && size < 4 && is_utf8_continuation(text[size])) ++size;
   return size;
 }
 

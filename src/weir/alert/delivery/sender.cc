@@ -9,6 +9,7 @@
 #include "weir/alert/delivery/mail_backoff.h"
 #include "weir/alert/delivery/transfer.h"
 #include "weir/alert/delivery/webhook.h"
+#include "weir/base/backoff.h"
 #include "weir/http/outbound_dialer.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/runtime/worker_pool.h"
@@ -22,8 +23,7 @@ constexpr uint64_t kCaFileBytesMax = 2 << 20;
 constexpr size_t kMailsPerConnectionMax = 100;
 constexpr Duration kConnectionIdleTimeMax = 5s;
 // The interval between polls of an idle transfer.
-constexpr Duration kPollIntervalMin = 1ms;
-constexpr Duration kPollIntervalMax = 32ms;
+constexpr Backoff kTransferPoll{.first = 1ms, .max = 32ms};
 
 SendOutcome stopped() {
   return {.kind = SendOutcome::Kind::kRetry, .reason = "the process is shutting down", .scope = FailureScope::kServer};
@@ -148,7 +148,7 @@ Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest requ
   Transfer* const running = owned.get();
   TransferCanceller canceller(*running, attempt->stop);
   const SendGuard& guard = attempt->guard;
-  for (Duration pause = kPollIntervalMin;;) {
+  for (Duration pause = kTransferPoll.first;;) {
     // The process may have been suspended since the previous step.
     const runtime::StopToken& stop = attempt->may_have_arrived ? attempt->stop : guard.drain;
     if (guard.job != nullptr && !co_await guard.job->confirm_ownership(stop)) co_return std::nullopt;
@@ -156,7 +156,7 @@ Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest requ
     const Transfer::Progress progress = co_await advance(running, kind);
     attempt->may_have_arrived = attempt->was_processed || running->may_have_arrived();
     if (progress == Transfer::Progress::kDone) co_return running->result();
-    pause = progress == Transfer::Progress::kProgressed ? kPollIntervalMin : std::min(2 * pause, kPollIntervalMax);
+    pause = progress == Transfer::Progress::kProgressed ? kTransferPoll.first : kTransferPoll.next(pause);
     (void)co_await runtime::sleep_until(env.executor, env.executor.now() + pause, attempt->stop);
   }
 }

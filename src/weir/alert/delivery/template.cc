@@ -2,6 +2,7 @@
 
 #include "weir/alert/delivery/link_scanner.h"
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/codec/percent.h"
 
 #include <algorithm>
@@ -224,7 +225,7 @@ std::vector<std::string_view> split_recipients(std::string_view text) {
 
 std::string_view truncate_text(std::string_view text, size_t bytes_max) {
   if (text.size() <= bytes_max) return text;
-  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
+  bytes_max = character_start(text, bytes_max);
   return text.substr(0, bytes_max);
 }
 

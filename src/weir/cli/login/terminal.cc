@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstdio>
 
+#include "weir/base/utf8.h"
+
 namespace weir::cli {
 namespace {
 
@@ -49,7 +51,7 @@ void print_prompt(const std::string& prompt) {
 }
 
 void drop_last_character(std::string& text) {
-  while (!text.empty() && (static_cast<unsigned char>(text.back()) & 0xC0) == 0x80) text.pop_back();
+  while (!text.empty() && is_utf8_continuation(text.back())) text.pop_back();
   if (!text.empty()) text.pop_back();
 }
 

@@ -22,10 +22,10 @@
 #include <optional>
 #include <string>
 
+#include "weir/base/backoff.h"
 #include "weir/base/error.h"
 #include "weir/base/time.h"
 #include "weir/client/partition_key.h"
-#include "weir/rpc/backoff.h"
 
 namespace weir::client::group {
 
@@ -33,7 +33,7 @@ struct MemberOptions {
   bool is_static = false;  // has an instance id: is not taken out of the group when it goes
   bool is_cooperative = false;
   Duration heartbeat_interval = 3s;
-  rpc::Backoff retry_backoff;
+  Backoff retry_backoff;
 };
 
 struct Identity {

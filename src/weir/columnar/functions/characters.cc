@@ -5,7 +5,7 @@
 #include <span>
 
 #include "weir/base/text.h"
-#include "weir/base/text_file.h"
+#include "weir/base/utf8.h"
 #include "weir/codec/unicode.h"
 
 namespace weir::columnar {
@@ -106,7 +106,7 @@ size_t char_length_at(std::string_view text, size_t at) {
   const size_t bytes = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : lead >= 0xC2 ? 2 : 1;
   if (lead > 0xF4 || at + bytes > text.size()) return 1;
   for (size_t i = 1; i < bytes; ++i) {
-    if ((static_cast<unsigned char>(text[at + i]) & 0xC0) != 0x80) return 1;
+    if (!is_utf8_continuation(text[at + i])) return 1;
   }
   return bytes;
 }

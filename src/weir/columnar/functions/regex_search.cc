@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "weir/base/regex_size.h"
+#include "weir/base/utf8.h"
 
 namespace weir::columnar {
 namespace {
@@ -122,7 +123,7 @@ bool RegexSearch::charge_lookahead() {
   const bool can_measure = regex_.partial_ != nullptr && regex_.partial_->ok();
   for (size_t window = kFirstWindowBytes; can_measure && last_end_ + window < text_.size(); window *= kWindowGrowth) {
     size_t end = last_end_ + window;
-    for (int i = 0; i < 3 && (text_[end] & 0xC0) == 0x80; ++i) --end;  // to the start of a character
+    for (int i = 0; i < 3 && is_utf8_continuation(text_[end]); ++i) --end;  // to the start of a character
     re2::StringPiece match;
     if (!run(*regex_.partial_, text_.substr(0, end), last_start_, {&match, 1})) break;
     if (match.end() != text_.data() + end) return work_.charge(window - kFirstWindowBytes);

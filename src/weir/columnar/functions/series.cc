@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/utf8.h"
 #include "weir/base/work_scope.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
@@ -153,7 +154,7 @@ void parts_of_text(const ArrayRow& row) {
   if (row.is_null(1)) {
     while (!text.empty()) {
       size_t bytes = 1;
-      while (bytes < text.size() && (static_cast<uint8_t>(text[bytes]) & 0xC0) == 0x80) ++bytes;
+      while (bytes < text.size() && is_utf8_continuation(text[bytes])) ++bytes;
       add(text.substr(0, bytes));
       text.remove_prefix(bytes);
     }

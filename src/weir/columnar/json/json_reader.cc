@@ -11,6 +11,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/columnar/json/json_nulls.h"
 #include "weir/columnar/json/json_template.h"
@@ -67,7 +68,7 @@ class FieldSlot {
 std::string shortened(std::string_view value) {
   if (value.size() <= kShownBytesMax) return std::string(value);
   size_t size = kShownBytesMax;
-  while (size > 0 && (static_cast<unsigned char>(value[size]) & 0xC0) == 0x80) --size;
+  size = character_start(value, size);
   return std::string(value.substr(0, size)) + "...";
 }
 

@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
-#include "weir/base/text_file.h"
+#include "weir/base/utf8.h"
 #include "weir/codec/nested_json.h"
 #include "weir/columnar/json/plain_jsonb.h"
 #include "weir/columnar/numeric.h"

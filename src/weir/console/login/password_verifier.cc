@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/exchange.h"
+#include "weir/base/backoff.h"
 #include "weir/console/login/ticket.h"
 
 namespace weir::console {
@@ -12,7 +13,6 @@ namespace weir::console {
 namespace {
 
 constexpr size_t kRunSecretBytes = 32;
-constexpr int kDoublingsMax = 6;
 
 std::unexpected<Error> invalid_credentials() {
   return fail(ErrorCode::kSaslAuthenticationFailed, "invalid user name or password");
@@ -56,8 +56,7 @@ Duration PasswordVerifier::record_failure(const std::string& key) {
   Failures& failures = failures_[key];
   if (now - failures.last > kFailureExpiry) failures.count = 0;
   failures.last = now;
-  const int doublings = std::min(failures.count++, kDoublingsMax);
-  return std::min<Duration>(kDelayMin * (1 << doublings), kDelayMax);
+  return Backoff{kDelayMin, kDelayMax}.after(++failures.count);
 }
 
 Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, const auth::Secret* password,

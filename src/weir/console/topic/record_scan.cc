@@ -5,6 +5,7 @@
 #include <ranges>
 #include <tuple>
 
+#include "weir/base/utf8.h"
 #include "weir/console/topic/record_filter.h"
 #include "weir/schema/value_text.h"
 
@@ -42,7 +43,7 @@ DataPreview preview_of(std::optional<ByteView> bytes, const VisitedRecord& visit
   if (decoded && decoded->json) bytes = as_bytes(*decoded->json);
   if (decoded && !decoded->json) preview.decode_error = decoded->json.error().message();
   size_t size = std::min(bytes->size(), bytes_max);
-  const auto is_within_character = [&] { return (static_cast<uint8_t>((*bytes)[size]) & 0xC0) == 0x80; };
+  const auto is_within_character = [&] { return is_utf8_continuation(static_cast<char>((*bytes)[size])); };
   while (size > 0 && size < bytes->size() && is_within_character()) --size;
   preview.text = std::string(as_text(bytes->first(size)));
   return preview;

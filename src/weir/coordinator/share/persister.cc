@@ -1,5 +1,6 @@
 #include "weir/coordinator/share/persister.h"
 
+#include "weir/base/backoff.h"
 #include "weir/protocol/delete_share_group_state.h"
 #include "weir/protocol/initialize_share_group_state.h"
 #include "weir/protocol/read_share_group_state.h"
@@ -9,8 +10,7 @@
 namespace weir::coordinator::share {
 namespace {
 
-constexpr Duration kFirstPause = 20ms;
-constexpr Duration kLongestPause = 1s;
+constexpr Backoff kPersisterBackoff{.first = 20ms, .max = 1s};
 
 // Whether a retry can succeed, on this coordinator or on a new one.
 bool is_transient(ErrorCode code) {
@@ -30,7 +30,7 @@ auto Persister::send(ShareKey key, Partition partition, rpc::Patience patience)
   topic.topic_id = key.topic;
   partition.partition = key.partition;
   topic.partitions.push_back(std::move(partition));
-  for (Duration pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
+  for (Duration pause = kPersisterBackoff.first;; pause = kPersisterBackoff.next(pause)) {
     Error error(ErrorCode::kCoordinatorNotAvailable);
     const Result<BrokerId> broker = co_await states_.coordinator_of(key.text());
     if (broker) {

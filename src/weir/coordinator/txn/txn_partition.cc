@@ -1,14 +1,15 @@
 #include "weir/coordinator/txn/txn_partition.h"
 
+#include "weir/base/backoff.h"
 #include "weir/coordinator/txn/machine.h"
 #include "weir/coordinator/txn/markers.h"
 #include "weir/metadata/controller/features.h"
-#include "weir/rpc/backoff.h"
+#include "weir/rpc/jitter.h"
 
 namespace weir::coordinator::txn {
 namespace {
 
-constexpr rpc::Backoff kMarkerBackoff{.first = 10ms, .max = 1s};
+constexpr Backoff kMarkerBackoff{.first = 10ms, .max = 1s};
 
 }  // namespace
 

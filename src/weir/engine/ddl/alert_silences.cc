@@ -1,7 +1,7 @@
+#include "weir/base/text.h"
 #include "weir/engine/ddl/change_steps.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
@@ -85,8 +85,7 @@ Result<void> check_withdrawn_firings(const std::vector<sql::Prepared>& prepared,
     if (change == nullptr || change->firing.empty() || firings.is_loading(change->name)) continue;
     const alert::FiringStore* const store = firings.store_of(change->name);
     if (store == nullptr) continue;
-    uint64_t id = 0;
-    std::from_chars(change->firing.data(), change->firing.data() + change->firing.size(), id, 16);
+    const uint64_t id = parse_integer<uint64_t>(change->firing, {.base = 16}).value_or(0);
     const std::optional<alert::Firing> firing = store->find(id);
     if (!firing)
       return fail(SqlState::kUndefinedObject, fmt::format("alert \"{}\" has no firing {}", change->name, change->firing));

@@ -1,7 +1,6 @@
 #include "weir/engine/failover/job_topics.h"
 
-#include <charconv>
-
+#include "weir/base/text.h"
 #include "weir/client/admin.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/job/first_state.h"
@@ -235,8 +234,7 @@ Task<Result<void>> JobTopics::remove_leftovers(runtime::StopToken stop) {
   WEIR_CO_CHECK(co_await catalog_.sync(request_patience(stop)));
   for (const client::TopicPtr& topic : topics) {
     if (catalog_.failure() || !topic->name.starts_with(names_.job_prefix())) continue;
-    uint64_t id = 0;
-    std::from_chars(topic->name.data() + names_.job_prefix().size(), topic->name.data() + topic->name.size(), id);
+    const uint64_t id = parse_integer<uint64_t>(topic->name.substr(names_.job_prefix().size())).value_or(0);
     const CatalogState& catalog = catalog_.latest();
     if (topic->name == names_.job(id) && id < catalog.objects.next_job && !catalog.jobs.contains(id))
       WEIR_CO_CHECK(co_await delete_topic(id, stop));

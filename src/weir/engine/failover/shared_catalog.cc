@@ -1,11 +1,11 @@
 #include "weir/engine/failover/shared_catalog.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/base/text.h"
 
 namespace weir::engine {
 namespace {
@@ -182,8 +182,7 @@ Task<Result<void>> SharedCatalog::restore(client::Patience patience) {
     next.revision = next.objects_revision = std::max({next.revision, next.objects_revision, now}) + 1;
     for (const client::TopicPtr& topic : topics) {
       if (!topic->name.starts_with(names_.job_prefix())) continue;
-      uint64_t id = 0;
-      std::from_chars(topic->name.data() + names_.job_prefix().size(), topic->name.data() + topic->name.size(), id);
+      const uint64_t id = parse_integer<uint64_t>(topic->name.substr(names_.job_prefix().size())).value_or(0);
       if (topic->name == names_.job(id)) next.objects.next_job = std::max(next.objects.next_job, id + 1);
     }
     const Result<void> appended = co_await append(std::move(next), patience);

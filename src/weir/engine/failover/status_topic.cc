@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/backoff.h"
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/client/producer.h"
@@ -16,8 +17,7 @@ constexpr Duration kStatusFetchWait = 2s;
 // A paused broker does not respond at all, so the leader is looked up again after this time.
 constexpr Duration kStatusRequestTimeMax = 4s;
 constexpr Duration kStatusSilenceMax = 10s;
-constexpr Duration kStatusRetryDelayMin = 50ms;
-constexpr Duration kStatusRetryDelayMax = 1s;
+constexpr Backoff kStatusBackoff{.first = 50ms, .max = 1s};
 
 }  // namespace
 
@@ -31,11 +31,11 @@ bool StatusTopic::is_unavailable() const { return heard_at_ && now() > *heard_at
 runtime::Task<void> StatusTopic::run(runtime::StopToken stop) {
   heard_at_ = now();
   std::optional<MonoTime> logged_for;
-  for (Duration delay = kStatusRetryDelayMin;; delay = std::min(2 * delay, kStatusRetryDelayMax)) {
+  for (Duration delay = kStatusBackoff.first;; delay = kStatusBackoff.next(delay)) {
     const MonoTime heard_before = *heard_at_;
     const Result<void> ended = co_await follow(stop);
     if (stop.stop_requested()) co_return;
-    if (*heard_at_ > heard_before) delay = kStatusRetryDelayMin;
+    if (*heard_at_ > heard_before) delay = kStatusBackoff.first;
     const ErrorCode code = ended.error().code();
     if (code == ErrorCode::kOffsetOutOfRange || code == ErrorCode::kUnknownTopicId) id_.reset();
     if (is_unavailable() && std::exchange(logged_for, heard_at_) != heard_at_)

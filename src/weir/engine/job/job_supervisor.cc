@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/backoff.h"
 #include "weir/engine/catalog/object_identity.h"
 #include "weir/engine/catalog/saved_versions.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
@@ -14,8 +15,7 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kStoreRetry = 5s;
-constexpr Duration kResumeDelayMin = 5s;
-constexpr Duration kResumeDelayMax = 600s;
+constexpr Backoff kResumeBackoff{.first = 5s, .max = 600s};
 
 // A bad record affects only the sources that stop at it.
 bool reads_failed_topic(const DataflowDefinition& dataflow, const streams::JobStatus& status) {
@@ -35,8 +35,8 @@ bool uses_memory_of(const DataflowDefinition& dataflow, const JobSpec& job, std:
 
 }  // namespace
 
-void JobSupervisor::Backoff::extend(MonoTime now) {
-  delay = std::clamp<Duration>(2 * delay, kResumeDelayMin, kResumeDelayMax);
+void JobSupervisor::Postponement::extend(MonoTime now) {
+  delay = kResumeBackoff.next(delay);
   next = now + delay;
 }
 

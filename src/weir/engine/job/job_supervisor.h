@@ -21,7 +21,7 @@ class JobSupervisor {
   Task<void> check();
 
  private:
-  struct Backoff {
+  struct Postponement {
     MonoTime next;
     Duration delay{};
 
@@ -47,11 +47,11 @@ class JobSupervisor {
   const ObjectStore& store_;
   const CurrentDeployment deployment_;
   const JobManager& jobs_ = deployment_->jobs();
-  std::set<uint64_t> handled_failures_;                      // failed jobs that cannot be split further
-  std::map<std::string, Backoff, std::less<>> resumptions_;  // the backoff of each object that a memory limit stopped
-  std::map<uint64_t, Backoff> reopenings_;                   // the backoff of each job that a full disk keeps from opening
-  std::map<uint64_t, uint64_t> caught_up_epochs_;            // of the jobs whose replacements wait to become durable
-  MonoTime retry_at_;                                        // when to retry a change that could not be stored
+  std::set<uint64_t> handled_failures_;                           // failed jobs that cannot be split further
+  std::map<std::string, Postponement, std::less<>> resumptions_;  // the backoff of each object that a memory limit stopped
+  std::map<uint64_t, Postponement> reopenings_;                   // the backoff of each job that a full disk keeps from opening
+  std::map<uint64_t, uint64_t> caught_up_epochs_;                 // of the jobs whose replacements wait to become durable
+  MonoTime retry_at_;                                             // when to retry a change that could not be stored
 };
 
 }  // namespace weir::engine

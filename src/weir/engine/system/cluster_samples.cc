@@ -1,7 +1,7 @@
+#include "weir/base/text.h"
 #include "weir/engine/system/system_rows.h"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <fmt/core.h>
@@ -94,8 +94,7 @@ Sample nodes_sample(const admin::ClusterSnapshot& cluster) {
   for (const admin::Node& node : cluster.nodes) {
     const std::string_view address = node.address;
     const size_t colon = address.rfind(':');
-    int64_t port = -1;
-    if (colon != std::string_view::npos) std::from_chars(address.data() + colon + 1, address.data() + address.size(), port);
+    const int64_t port = colon == std::string_view::npos ? -1 : parse_integer<int64_t>(address.substr(colon + 1)).value_or(-1);
     // A cluster may stop listing a broker that is down.
     const bool is_listed = !address.empty() || node.state == admin::NodeState::kUp;
     if (!is_listed && sample.problem.empty()) sample.problem = fmt::format("node {} is down", node.id.value());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/backoff.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/source/cut_reader.h"
 #include "weir/streams/step_method.h"
@@ -11,8 +12,7 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kCacheStallMax = 5s;
-constexpr Duration kCachePollMin = 2ms;
-constexpr Duration kCachePollMax = 100ms;
+constexpr Backoff kCachePoll{.first = 2ms, .max = 100ms};
 constexpr Duration kCachedBadRecordsAgeMax = 10min;
 constexpr uint64_t kCachedTombstonesMax = 1'000'000;  // in addition to one for each row
 constexpr Duration kLiveOffsetsInterval = 1s;
@@ -217,7 +217,7 @@ Task<bool> CacheJob::catch_up(StableRange range, runtime::StopToken stop) {
   }
   uint64_t records = 0;
   MonoTime progress_at = executor.now();
-  for (Duration pause = kCachePollMin; cut ? cut_ < *cut : !has_read(range);) {
+  for (Duration pause = kCachePoll.first; cut ? cut_ < *cut : !has_read(range);) {
     if (is_stopped() || stop.stop_requested() || has_input_warnings()) co_return false;
     const Result<void> woken = co_await wait_for_epoch(Deadline::at(executor.now() + pause), stop);
     if (woken) continue;
@@ -225,7 +225,7 @@ Task<bool> CacheJob::catch_up(StableRange range, runtime::StopToken stop) {
     if (std::exchange(records, status.records) != status.records) progress_at = executor.now();
     if (status.failure || executor.now() > progress_at + kCacheStallMax) co_return false;
     job_->wake();  // offsets without records, such as transaction markers, do not start an epoch
-    pause = std::min(2 * pause, kCachePollMax);
+    pause = kCachePoll.next(pause);
   }
   if (!loaded_tombstones_) loaded_tombstones_ = status_.tombstones;
   co_return !stop.stop_requested();

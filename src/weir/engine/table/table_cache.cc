@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/backoff.h"
 #include "weir/engine/query_snapshots.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr Duration kFailedCacheDelayMin = 2s;
-constexpr Duration kFailedCacheDelayMax = 1min;
+constexpr Backoff kFailedCacheBackoff{.first = 2s, .max = 1min};
 // A cache gets this share of the free budget, and is dropped if less than the second share is free.
 constexpr uint64_t kCacheBudgetShare = 2;
 constexpr uint64_t kCacheReserveShare = 6;
@@ -96,7 +96,7 @@ streams::View* TableCache::use_view() {
 
 void TableCache::drop_job() {
   if (job_ == nullptr) return;
-  retry_delay_ = job_->has_failed() ? std::clamp(2 * retry_delay_, kFailedCacheDelayMin, kFailedCacheDelayMax) : Duration::zero();
+  retry_delay_ = job_->has_failed() ? kFailedCacheBackoff.next(retry_delay_) : Duration::zero();
   replays_until_ = context_.env.executor.now() + retry_delay_;
   recent_until_ = {};
   std::exchange(job_, nullptr)->stop();

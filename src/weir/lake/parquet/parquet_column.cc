@@ -11,6 +11,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/base/utf8.h"
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/row.h"
 #include "weir/lake/parquet/thrift_writer.h"
@@ -49,8 +50,6 @@ void append_levels(std::string& page, std::string_view levels, size_t width) {
   page.append(reinterpret_cast<const char*>(&length), sizeof length);
   page += run;
 }
-
-bool is_utf8_continuation(char c) { return (static_cast<unsigned char>(c) & 0xc0) == 0x80; }
 
 Bound shortened_bound(std::string_view value, bool is_string) {
   size_t size = std::min(value.size(), kBoundBytesMax);

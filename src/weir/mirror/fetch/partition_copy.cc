@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/backoff.h"
 #include "weir/base/weir_topics.h"
 #include "weir/mirror/reserved_ids.h"
 #include "weir/record/builder.h"
@@ -16,7 +17,7 @@ namespace {
 
 constexpr size_t kUncommittedBytesMax = 16 << 20;  // so that followers stay in the ISR
 constexpr int kSilentCopyFailuresMax = 4;
-constexpr rpc::Backoff kCopyBackoff{.first = 100ms, .max = 2s};
+constexpr Backoff kCopyBackoff{.first = 100ms, .max = 2s};
 constexpr Duration kCopyErrorLogInterval = 10s;
 constexpr Duration kStartOffsetTimeout = 100ms;
 constexpr Duration kSourceEndSaveInterval = 60s;

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/backoff.h"
 #include "weir/base/internal_topics.h"
 #include "weir/client/recoveries.h"
 #include "weir/metadata/mirrors.h"
@@ -14,8 +15,7 @@ namespace weir::mirror {
 namespace {
 
 constexpr Duration kPromotionRetryGapMax = 30s;
-constexpr Duration kPhasePollMin = 20ms;
-constexpr Duration kPhasePollMax = 1s;
+constexpr Backoff kPhasePoll{.first = 20ms, .max = 1s};
 constexpr Duration kPromotionBatchWait = 1s;
 
 bool has_transient_phases(const metadata::MetadataImage& image, const MirrorDefinition& mirror) {
@@ -39,8 +39,8 @@ bool precedes_promotion(MirrorPhase phase) { return phase < MirrorPhase::kStoppi
 Task<void> Synchronizer::run_phases(std::shared_ptr<Synchronizer> self) {
   runtime::Executor& executor = self->executor();
   const runtime::StopToken stop = self->stop_.token();
-  for (Duration pause = kPhasePollMin; !stop.stop_requested();) {
-    pause = self->state_changed_.is_set() ? kPhasePollMin : std::min(2 * pause, kPhasePollMax);
+  for (Duration pause = kPhasePoll.first; !stop.stop_requested();) {
+    pause = self->state_changed_.is_set() ? kPhasePoll.first : kPhasePoll.next(pause);
     self->state_changed_.reset();
     const metadata::ImageRef image = self->image();
     const Result<MirrorDefinition> mirror = self->definition();

@@ -17,21 +17,16 @@
 namespace weir::pgwire {
 namespace {
 
-using Encoding = CopyOptions::Encoding;
-
 columnar::SchemaPtr as_text_columns(columnar::Schema columns) {
   for (columnar::Field& field : columns.fields) field.type = {columnar::TypeKind::kText};
   return std::make_shared<const columnar::Schema>(std::move(columns));
 }
 
-std::string from_latin_1(std::string_view bytes) {
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x80) text += static_cast<char>(0xc0 | byte >> 6);
-    text += static_cast<char>(byte >= 0x80 ? byte & 0xbf : byte);
-  }
-  return text;
+Result<void> check_copied_text(std::string_view text) {
+  if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
+  if (is_utf8(text)) return {};
+  return fail_with_hint(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\"",
+                        "Specify the input's encoding, as in ENCODING 'WIN1252'.");
 }
 
 std::unexpected<Error> bad_copy_format(std::string_view message) {
@@ -52,13 +47,12 @@ Result<void> CopyReader::start() {
 Result<std::vector<engine::CopyBatch>> CopyReader::add(std::string_view piece, bool is_last) {
   const bool is_binary = options_.format == CopyOptions::Format::kBinary;
   Result<void> done;
-  if (is_binary || options_.encoding > Encoding::kUtf8) {
+  if (is_binary) {
     buffer_ += piece;
   } else {
     if (!piece.empty()) done = decoder_.add(piece, buffer_);
     if (done && is_last) done = decoder_.add({}, buffer_);
     if (!done) done = fail(SqlState::kCharacterNotInRepertoire, done.error().message());
-    if (decoder_.is_unicode()) options_.encoding = Encoding::kUtf8;
   }
   std::string_view input = buffer_;
   if (done) done = is_binary ? read_binary(input, is_last) : read_lines(input, is_last);
@@ -100,7 +94,7 @@ Result<void> CopyReader::check_header() {
         fmt::format("wrong number of fields in header line: got {}, expected {}", row_.fields.size(), columns_.fields.size()));
   }
   for (size_t i = 0; i < row_.fields.size(); ++i) {
-    WEIR_CHECK(decode(row_.fields[i].text));
+    WEIR_CHECK(check_copied_text(row_.fields[i].text));
     if (row_.fields[i].text == columns_.fields[i].name) continue;
     return bad_copy_format(fmt::format("column name mismatch in header line field {}: got {}, expected \"{}\"", i + 1,
                                        codec::csv_excerpt(row_.fields[i].text), columns_.fields[i].name));
@@ -173,7 +167,7 @@ Result<void> CopyReader::add_row() {
 
 Result<void> CopyReader::add_field(size_t column) {
   CopyField& field = row_.fields[column];
-  WEIR_CHECK(decode(field.text));
+  WEIR_CHECK(check_copied_text(field.text));
   if (field.is_null ? force_not_null_[column] : force_null_[column] && field.text == options_.null) {
     field.is_null = !field.is_null;
   } else if (csv_) {
@@ -181,24 +175,6 @@ Result<void> CopyReader::add_field(size_t column) {
   }
   if (!field.is_null) WEIR_CHECK(dates_.normalize(column, field.text, row_.line));
   field.is_null ? rows_.column(column).add_null() : rows_.column(column).add_text(field.text);
-  return {};
-}
-
-// Unless the encoding is known, the first value that is not ASCII decides it.
-Result<void> CopyReader::decode(std::string& text) {
-  if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
-  if (std::ranges::all_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x80; })) return {};
-  if (options_.encoding == Encoding::kUnspecified) {
-    options_.encoding = !options_.is_csv() || is_utf8(text) ? Encoding::kUtf8 : Encoding::kWindows1252;
-    if (options_.encoding != Encoding::kUtf8)
-      notes_.push_back(fmt::format("line {}: not UTF-8, so the input is read as Windows-1252", row_.line));
-  }
-  if (options_.encoding != Encoding::kUtf8) {
-    text = options_.encoding == Encoding::kLatin1 ? from_latin_1(text) : codec::from_windows_1252(text);
-  } else if (!is_utf8(text)) {
-    return fail_with_hint(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\"",
-                          "Specify the input's encoding, as in ENCODING 'WIN1252'.");
-  }
   return {};
 }
 

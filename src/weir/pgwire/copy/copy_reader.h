@@ -14,7 +14,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/codec/text_decoder.h"
+#include "weir/base/text_decoder.h"
 #include "weir/engine/copy_input.h"
 #include "weir/pgwire/copy/copy_csv.h"
 #include "weir/pgwire/copy/copy_dates.h"
@@ -44,7 +44,6 @@ class CopyReader {
   Result<void> check_header();
   Result<void> add_row();
   Result<void> add_field(size_t column);
-  Result<void> decode(std::string& text);
   void end_batch();
 
   CopyOptions options_;
@@ -53,7 +52,7 @@ class CopyReader {
   CopyDates dates_{options_, columns_};
   std::vector<bool> force_not_null_;
   std::vector<bool> force_null_;
-  codec::TextDecoder decoder_;
+  TextDecoder decoder_{options_.encoding};
   CopySplitter splitter_;
   std::optional<SpreadsheetCsv> csv_;
   std::string buffer_;  // the input that is not yet read

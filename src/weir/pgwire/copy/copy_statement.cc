@@ -1,6 +1,7 @@
 #include "weir/pgwire/copy/copy_statement.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 
@@ -105,7 +106,7 @@ Result<void> set_copy_option(CopyOptions& options, const std::string& name, cons
   } else if (name == "encoding") {
     WEIR_TRY(const size_t choice,
              copy_choice(name, value, {"utf8", "latin1", "win1252", "utf-8", "iso-8859-1", "windows-1252", "unicode"}));
-    options.encoding = static_cast<CopyOptions::Encoding>(1 + choice % 3);
+    options.encoding = std::array{Encoding::kUtf8, Encoding::kLatin1, Encoding::kWindows1252}[choice % 3];
   } else if (name == "decimal") {
     WEIR_TRY(const size_t choice, copy_choice(name, value, {"point", "comma", ".", ","}));
     options.decimal_mark = choice % 2 == 0 ? '.' : ',';
@@ -137,7 +138,7 @@ std::string copy_conflict(const CopyOptions& options, const WrittenOptions& writ
   if (options.format == CopyOptions::Format::kBinary && (options.has_delimiter || options.has_null || has_header))
     return "cannot specify DELIMITER, NULL or HEADER in BINARY mode";
   if (!is_from && options.header == CopyOptions::Header::kMatch) return "cannot use \"match\" with HEADER in COPY TO";
-  if (!is_from && options.encoding > CopyOptions::Encoding::kUtf8) return "COPY TO supports only the encoding UTF8";
+  if (!is_from && options.encoding != Encoding::kUtf8) return "COPY TO supports only the encoding UTF8";
   if (options.delimiter == '\n' || options.delimiter == '\r' || options.null.find_first_of("\r\n") != std::string::npos)
     return "COPY delimiter and null representation cannot use newline or carriage return";
   if (!options.is_csv() && std::string_view("\\.abcdefghijklmnopqrstuvwxyz0123456789").contains(options.delimiter))

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/text_decoder.h"
 #include "weir/codec/csv_date.h"
 #include "weir/columnar/batch.h"
 
@@ -20,11 +21,10 @@ inline constexpr std::string_view kCopySignature{"PGCOPY\n\377\r\n\0", 11};  // 
 struct CopyOptions {
   enum class Format : uint8_t { kText, kCsv, kBinary };
   enum class Header : uint8_t { kNone, kPresent, kMatch };
-  enum class Encoding : uint8_t { kUnspecified, kUtf8, kLatin1, kWindows1252 };
 
   Format format = Format::kText;
   Header header = Header::kNone;
-  Encoding encoding = Encoding::kUnspecified;
+  Encoding encoding = Encoding::kUtf8;
   char delimiter = '\t';
   char quote = '"';
   char escape = '"';

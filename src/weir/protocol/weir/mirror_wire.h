@@ -3,6 +3,7 @@
 #pragma once
 
 #include "weir/base/field_text.h"
+#include "weir/base/utf8.h"
 #include "weir/protocol/weir/mirror_state.h"
 
 namespace weir {
@@ -24,7 +25,7 @@ inline constexpr size_t kMirrorValueBytesMax = 32'000;
 void add_mirror_message(auto& configs, std::string_view name, std::string_view text) {
   do {
     size_t size = text.size() < kMirrorValueBytesMax ? text.size() : kMirrorValueBytesMax;
-    for (int i = 0; i < 3 && size < text.size() && (text[size] & 0xC0) == 0x80; ++i) ++size;  // complete the character
+    for (int i = 0; i < 3 && size < text.size() && is_utf8_continuation(text[size]); ++i) ++size;  // complete the character
     auto& config = configs.emplace_back();
     config.name = name;
     config.value = std::string(text.substr(0, size));

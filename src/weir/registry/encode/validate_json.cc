@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/utf8.h"
 #include "weir/registry/encode/encode.h"
 #include "weir/registry/encode/json_scalars.h"
 #include "weir/schema/json/json_nodes.h"
@@ -39,7 +40,7 @@ bool is_within_json_bound(std::string_view keyword, long double bound, const cod
   }
   const std::string unit = json.kind == JsonForm::kText ? "Length" : json.kind == JsonForm::kArray ? "Items" : "Properties";
   if (json.is_null() || json.kind == JsonForm::kBool || (keyword != "min" + unit && keyword != "max" + unit)) return true;
-  const auto characters = std::ranges::count_if(json.text, [](char c) { return (static_cast<uint8_t>(c) & 0xC0) != 0x80; });
+  const auto characters = std::ranges::count_if(json.text, [](char c) { return !is_utf8_continuation(c); });
   const auto size = static_cast<long double>(characters + std::ssize(json.items) + std::ssize(json.fields));
   return keyword.starts_with("min") ? size >= bound : size <= bound;
 }

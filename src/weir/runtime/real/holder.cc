@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 #include <cstring>
 #include <map>
@@ -14,6 +13,8 @@
 #include <utility>
 
 #include <fmt/format.h>
+
+#include "weir/base/text.h"
 
 namespace weir::runtime {
 namespace {
@@ -47,8 +48,7 @@ template <typename Matches>
 std::optional<Holder> process_with(Matches matches, pid_t except) {
   std::optional<Holder> holder;
   each_number("/proc", [&](const std::string& pid_text) {
-    pid_t pid = 0;
-    std::from_chars(pid_text.data(), pid_text.data() + pid_text.size(), pid);
+    const pid_t pid = parse_integer<pid_t>(pid_text).value_or(0);
     if (pid == except) return false;
     const std::string fds = "/proc/" + pid_text + "/fd";
     if (!each_number(fds, [&](const std::string& fd) { return matches(fds + "/" + fd); })) return false;
@@ -147,8 +147,7 @@ std::vector<ListeningPort> local_ports_of(std::string_view name) {
   }
   std::vector<ListeningPort> found;
   each_number("/proc", [&](const std::string& pid_text) {
-    pid_t pid = 0;
-    std::from_chars(pid_text.data(), pid_text.data() + pid_text.size(), pid);
+    const pid_t pid = parse_integer<pid_t>(pid_text).value_or(0);
     const Holder holder = holder_with_pid(pid);
     if (holder.name != name || pid == ::getpid()) return false;
     const std::string fds = "/proc/" + pid_text + "/fd";

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/extended_precision.h"
+#include "weir/base/utf8.h"
 #include "weir/schema/json/json_comparison.h"
 
 namespace weir::schema {
@@ -37,7 +38,7 @@ using JsonLimit = std::pair<long double, bool>;
 // What the bounds of the value's type restrict.
 long double json_measure_of(const JsonValue& value) {
   if (value.kind == JsonValue::Kind::kNumber) return json_number_or(&value, 0);
-  const auto characters = std::ranges::count_if(value.text, [](char c) { return (c & 0xc0) != 0x80; });
+  const auto characters = std::ranges::count_if(value.text, [](char c) { return !is_utf8_continuation(c); });
   return static_cast<long double>(static_cast<size_t>(characters) + value.items.size() + value.fields.size());
 }
 

@@ -1,6 +1,7 @@
 #include "weir/sql/names/resolved_text.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <utility>
@@ -9,6 +10,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/names/isolation.h"
 #include "weir/sql/parser/grammar.h"
@@ -20,8 +22,6 @@
 
 namespace weir::sql {
 namespace {
-
-bool begins_utf8_character(char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }
 
 // Null unless it is a CREATE statement.
 const Identifier* name_of_new_object(const Statement& statement) {
@@ -229,10 +229,10 @@ Error ResolvedText::in_original(std::string_view original, const Error& error) c
   SqlDetail detail = *error.sql_detail();
   size_t offset = 0;
   for (uint32_t seen = 0; offset < text.size(); ++offset) {
-    if (begins_utf8_character(text[offset]) && ++seen == detail.position) break;
+    if (!is_utf8_continuation(text[offset]) && ++seen == detail.position) break;
   }
   const std::string_view before = original.substr(0, edits.original_offset(offset));
-  detail.position = 1 + static_cast<uint32_t>(std::ranges::count_if(before, begins_utf8_character));
+  detail.position = 1 + static_cast<uint32_t>(std::ranges::count_if(before, std::not_fn(is_utf8_continuation)));
   return error.with(std::move(detail));
 }
 

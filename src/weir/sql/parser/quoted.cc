@@ -2,7 +2,6 @@
 
 #include <cctype>
 
-#include "weir/base/text_file.h"
 #include "weir/base/utf8.h"
 
 namespace weir::sql {

@@ -1,6 +1,7 @@
 #include "weir/sql/parser/source_text.h"
 
 #include <algorithm>
+#include <functional>
 
 #include <fmt/format.h>
 
@@ -52,11 +53,9 @@ DisplayText displayed(std::string_view text) {
   return out;
 }
 
-bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }
-
 // Moves `at` back to the start of a UTF-8 character.
 size_t character_start(std::string_view text, size_t at) {
-  while (at > 0 && at < text.size() && !begins_character(text[at])) --at;
+  at = character_start(text, at);
   return at;
 }
 
@@ -86,7 +85,7 @@ std::unexpected<Error> SourceText::relation_error_at(Span at, std::string_view r
   std::string message = fmt::format("{}\n{}{}{}{}\n{}{}^", summary, label, before.text, after.text, to < line.size() ? "..." : "",
                                     std::string(label.size(), ' '), before.blanks);
   if (!hint.empty()) message += fmt::format(" {}", hint);
-  const auto characters = static_cast<uint32_t>(std::ranges::count_if(text_.substr(0, place), begins_character));
+  const auto characters = static_cast<uint32_t>(std::ranges::count_if(text_.substr(0, place), std::not_fn(is_utf8_continuation)));
   return fail(Error(state, std::move(message))
                   .with(SqlDetail{.summary = std::string(summary),
                                   .hint = std::string(hint),

@@ -1,13 +1,13 @@
 #include "weir/sql/pg_catalog/system_relations.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
 #include "weir/base/split.h"
+#include "weir/base/text.h"
 #include "weir/sql/pg_catalog/system_columns.h"
 #include "weir/sql/system_views.h"
 
@@ -49,8 +49,7 @@ void add_relations(const ColumnList& list, std::vector<SystemRelation>& relation
       continue;
     }
     const std::string_view name = word.substr(0, equals);
-    int64_t oid = 0;
-    std::from_chars(word.data() + equals + 1, word.data() + word.size(), oid);
+    const int64_t oid = parse_integer<int64_t>(word.substr(equals + 1)).value_or(0);
     relations.push_back({fmt::format("{}.{}", list.schema, name), list.schema, name, oid, list.is_view, {}});
   }
 }

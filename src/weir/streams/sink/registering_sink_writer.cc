@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/backoff.h"
 #include "weir/streams/encode/registration.h"
 #include "weir/streams/sink/topic_sink.h"
 
@@ -10,8 +11,7 @@ namespace weir::streams {
 namespace {
 
 constexpr Duration kRegistrationTimeout = 30s;
-constexpr Duration kRegistrationDelayMin = 500ms;
-constexpr Duration kRegistrationDelayMax = 30s;
+constexpr Backoff kRegistrationBackoff{.first = 500ms, .max = 30s};
 
 }  // namespace
 
@@ -20,7 +20,7 @@ RegisteringSinkWriter::RegisteringSinkWriter(runtime::Environment& env, SchemaRe
     : env_(env), registries_(registries), sink_(sink), sender_(std::move(sender)) {}
 
 runtime::Task<void> RegisteringSinkWriter::run(runtime::StopToken stop) {
-  for (Duration delay = kRegistrationDelayMin;; delay = std::min(2 * delay, kRegistrationDelayMax)) {
+  for (Duration delay = kRegistrationBackoff.first;; delay = kRegistrationBackoff.next(delay)) {
     const client::Patience patience{Deadline::at(env_.executor.now() + kRegistrationTimeout), stop};
     const Result<SchemaIds> ids = co_await register_schemas(registries_, sink_.definition().encoder, SchemaIds(), patience);
     if (stop.stop_requested()) co_return;

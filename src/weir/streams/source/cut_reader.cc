@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/backoff.h"
+
 namespace weir::streams {
 
 CutReader::CutReader(client::Cluster& cluster, std::string topic, std::optional<History> history)
@@ -90,7 +92,7 @@ Task<Result<void>> CutReader::read_until(Offset end) {
   for (Duration wait = {}; consumer_.position(topic_, PartitionIndex(0)).value_or(Offset(0)) < end;) {
     const std::optional<Offset> before = consumer_.position(topic_, PartitionIndex(0));
     WEIR_CO_CHECK(co_await read_batch(Deadline::at(cluster_.environment().executor.now() + wait)));
-    wait = before != consumer_.position(topic_, PartitionIndex(0)) ? Duration() : std::min(2 * wait + 1ms, kWaitMax);
+    wait = before != consumer_.position(topic_, PartitionIndex(0)) ? Duration() : Backoff{1ms, kWaitMax}.next(wait);
   }
   co_return Result<void>();
 }

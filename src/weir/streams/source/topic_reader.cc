@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/backoff.h"
 #include "weir/base/prefetch.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/time_slice.h"
@@ -36,8 +37,7 @@ constexpr uint64_t kChunkMemoryShare = 8;
 constexpr uint64_t kReaderBufferBytesMin = 1 << 20;
 constexpr Duration kMergeCheckInterval = 1s;
 constexpr Duration kSchemaRetryInterval = 1s;
-constexpr Duration kSeparationMin = 2s;
-constexpr Duration kSeparationMax = 60s;
+constexpr Backoff kSeparation{.first = 2s, .max = 60s};
 
 LogPositions start_positions(const TopicProgress& start) {
   LogPositions positions;
@@ -197,8 +197,8 @@ void TopicReader::separate_slow_subscriptions() {
   std::vector<TopicSubscription*> fast;
   for (TopicSubscription* const one : subscriptions_) (is_full(*one) ? slow : fast).push_back(one);
   for (TopicSubscription* const one : slow) {
-    const bool is_repeated = now < one->separate_until + kSeparationMax;
-    one->separation = std::clamp<Duration>(is_repeated ? 2 * one->separation : kSeparationMin, kSeparationMin, kSeparationMax);
+    const bool is_repeated = now < one->separate_until + kSeparation.max;
+    one->separation = kSeparation.next(is_repeated ? one->separation : Duration());
     one->separate_until = now + one->separation;
   }
   delayed_ = {};
@@ -389,7 +389,7 @@ void TopicReader::fail_subscriptions(const Error& error) {
       subscription->failure = error;
       continue;
     }
-    subscription->separate_until = env_.executor.now() + kSeparationMin;
+    subscription->separate_until = env_.executor.now() + kSeparation.first;
     owner_.move_to_new_reader({subscription});
   }
 }

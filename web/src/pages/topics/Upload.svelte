@@ -112,7 +112,7 @@
   {:else if !missing && !sending}
     <p class="note">The file's fields could not be compared with the topic's records.</p>
   {/if}
-  <Field label="Format" hint={is_csv ? 'The delimiter, the encoding and the column types are detected.' : ''}>
+  <Field label="Format" hint={is_csv ? 'The delimiter and the column types are detected.' : ''}>
     <select bind:value={type}>
       {#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}
     </select>

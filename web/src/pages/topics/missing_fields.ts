@@ -39,12 +39,7 @@ const usual_fields = async (topic: string): Promise<string[] | null> => {
 
 const head_of = async (file: File): Promise<string> => {
   const bytes = new Uint8Array(await file.slice(0, kHeadBytes).arrayBuffer());
-  const encoding = bytes[0] === 0xff || bytes[1] === 0 ? 'utf-16le' : bytes[0] === 0xfe || bytes[0] === 0 ? 'utf-16be' : 'utf-8';
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes, { stream: true });
-  } catch {
-    return new TextDecoder('windows-1252').decode(bytes);
-  }
+  return new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8').decode(bytes);
 };
 
 // Sources match names without regard to case.

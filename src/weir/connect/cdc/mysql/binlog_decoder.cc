@@ -7,9 +7,9 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
+#include "weir/base/text_decoder.h"
 #include "weir/base/utf8.h"
 #include "weir/codec/json.h"
-#include "weir/codec/text_decoder.h"
 #include "weir/connect/cdc/completeness.h"
 
 namespace weir::connect::cdc {
@@ -184,9 +184,9 @@ ChangeRecorder::Outcome BinlogDecoder::lose(std::optional<size_t> table, std::st
 Result<ChangeRecorder::Outcome> BinlogDecoder::on_query(const mysql::Event& event) {
   using enum mysql::Statement::Kind;
   WEIR_TRY(const mysql::Query query, mysql::parse_query(event, scratch_));
-  const mysql::Statement statement = is_utf8(query.text)
-                                         ? mysql::analyze_statement(query.text, query.database)
-                                         : mysql::analyze_statement(codec::from_windows_1252(query.text), query.database);
+  // A client whose character set is not UTF-8 usually has MySQL's latin1.
+  WEIR_TRY(const std::string text, to_utf8(query.text, is_utf8(query.text) ? Encoding::kUtf8 : Encoding::kWindows1252));
+  const mysql::Statement statement = mysql::analyze_statement(text, query.database);
   Outcome outcome = Outcome::kContinue;
   switch (statement.kind) {
     case kXaStart: xa_ = {.before = received_}; [[fallthrough]];

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/options/bind_options.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -58,7 +59,7 @@ std::string default_index_name(const CreateIndexStatement& statement, const Cata
   std::string stem = statement.view.text;
   for (const Identifier& column : statement.columns) stem += "_" + column.text;
   size_t size = std::min(stem.size(), kStemBytesMax + catalog.schema_of(stem).size());
-  while (size < stem.size() && (static_cast<unsigned char>(stem[size]) & 0xc0) == 0x80) --size;  // not inside a character
+  size = character_start(stem, size);
   stem.resize(size);
   std::string name = stem + "_idx";
   for (size_t i = 1; statement.creation == CreateMode::kPlain && catalog.find(name) != nullptr; ++i)

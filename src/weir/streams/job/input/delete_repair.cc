@@ -1,10 +1,10 @@
 #include "weir/streams/job/input/delete_repair.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/graph.h"
 #include "weir/streams/job/buffered_input.h"
@@ -54,7 +54,8 @@ runtime::Task<void> DeleteRepair::read_cleanup(DeleteRepair* self) {
     for (const client::ConfigEntry& entry : entries.value_or(std::vector<client::ConfigEntry>())) {
       const std::string value = entry.value.value_or("");
       if (entry.name == "cleanup.policy") cleanup.only_compacts = value == "compact";
-      if (entry.name == "delete.retention.ms") std::from_chars(value.data(), value.data() + value.size(), cleanup.tombstone_ms);
+      if (entry.name == "delete.retention.ms")
+        cleanup.tombstone_ms = parse_integer<int64_t>(value).value_or(cleanup.tombstone_ms);
     }
   } else {
     (void)co_await sleep_until(context.readers.environment().executor, context.now() + 1s, context.stop);
