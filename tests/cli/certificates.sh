@@ -61,9 +61,6 @@ stop_node TERM  # restart instead of waiting 10 seconds for the reload
 if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
   says "clients receive the imported certificate" 0 "Corporate authority" -- "$weir" cert show "$name:$port"
   says "trusted.pem contains both CAs" 0 "logged in" -- "${login[@]}" --ca keys/access/trusted.pem
-  says "--authority is an alias of --ca" 0 "logged in" -- "${login[@]}" --authority keys/access/trusted.pem
   says "the owner can still connect" 0 alice -- "$weir" user list "${owner[@]}"
   says "revert to the generated certificate" 0 "its generated certificate" -- "$weir" cert import --revert "${owner[@]}"
-  holds "a second import" "$weir" cert import "$name.pem" "${owner[@]}"
-  says "--own is an alias of --revert" 0 "its generated certificate" -- "$weir" cert import --own "${owner[@]}"
 fi

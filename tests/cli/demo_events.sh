@@ -9,4 +9,3 @@ holds "key, tab, object" awk -F '\t' 'NF != 2 || $1 !~ /^user-[0-9]+$/ || $2 !~ 
 holds "at a rate" bash -c "a=\$EPOCHREALTIME; '$weir' demo events --rate 200 --count 100 >/dev/null; b=\$EPOCHREALTIME; (( \${b/./} - \${a/./} > 400000 ))"
 holds "events into head" bash -c "'$weir' demo events --count 0 | head -1 | grep -q user"
 says "demo events --scenario" 0 '"at":"2' -- "$weir" demo events --scenario --count 3
-says "--story is an alias of --scenario" 0 '"at":"2' -- "$weir" demo events --story --count 3

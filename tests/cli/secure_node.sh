@@ -19,10 +19,8 @@ if start host.log --host "$name" --data-dir secure --override "weir.state.dir=ke
     -- "$weir" produce salaries "${alice[@]}"
   says "a client without credentials" 1 "--command-config" -- "$weir" topic list --bootstrap-server "$name:$port"
   says "acl check" 0 orders -- "$weir" acl check alice write topic orders "${owner[@]}"
-  says "why is an alias of check" 0 orders -- "$weir" acl why alice write topic orders "${owner[@]}"
   says "acl list" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
   says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
-  says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"
   # A benchmark opens connections of its own, which must authenticate too.
   "$weir" user add tester --read 'weir-bench*' --write 'weir-bench*' "${owner[@]}" >tester.properties 2>out || failed "a tester"
   holds "the tester's topics" "$weir" acl allow tester all topic 'weir-bench*' "${owner[@]}"

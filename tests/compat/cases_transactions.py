@@ -285,7 +285,7 @@ def transactions_weir_txn(t):
     said = t.weir("txn", "diagnose", f"{topic}-1").out
     assert f"held by transactional id {name}" in said and "times out in" in said and f"weir txn abort {name}" in said, said
     assert "no open transaction" in t.weir("txn", "diagnose", f"{topic}-0").out
-    assert json.loads(t.weir("txn", "why", name, "--json").out)["partitions"] == [why]
+    assert json.loads(t.weir("txn", "diagnose", name, "--json").out)["partitions"] == [why]
     t.weir("txn", "abort", f"{topic}-1")
     await_markers(t, topic, 1)
     assert visible(t, topic, 1) == [f"value {index}" for index in (0, 1, 2, 0, 1, 2, 3)]

@@ -159,8 +159,9 @@ class Node(Server):
         return sorted(json.dumps(row, ensure_ascii=False) for row in self.sql(f"SELECT * FROM {view}")["rows"])
 
     def firings(self, alert):
-        fields = ("id", "state", "row", "appeared", "due")
         firings = self.request(f"/api/firings?alert={alert}")["firings"]
+        time = "appeared" if firings and "triggered_at" not in firings[0] else "triggered_at"  # the former in release 0.2.0
+        fields = ("id", "state", "row", time, "due")
         return sorted(json.dumps([firing[field] for field in fields]) for firing in firings)
 
     def sink_records(self, topic):

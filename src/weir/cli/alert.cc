@@ -61,7 +61,7 @@ std::string text_of_field(const codec::JsonValue& object, std::string_view name)
   return field->kind == codec::JsonValue::Kind::kText ? field->text : codec::json_text_of(*field);
 }
 
-// Formats a field that holds milliseconds since 1970. Callers use the former field names, which older nodes also send.
+// Formats a field that holds milliseconds since 1970.
 std::string time_of_field(const codec::JsonValue& object, std::string_view name) {
   const std::string text = text_of_field(object, name);
   const auto ms = parse_integer<TimestampMs>(text);
@@ -102,7 +102,7 @@ bool is_sent_or_pending_email(const codec::JsonValue& firing) {
 Task<void> note_missing_mail_server(NodeClient& node) {
   const Result<codec::JsonValue> about = co_await node.get("/api/about");
   // Both fields are null for a user who may not describe the cluster.
-  if (!about || text_of_field(*about, "started").empty() || !text_of_field(*about, "mail").empty()) co_return;
+  if (!about || text_of_field(*about, "started").empty() || !text_of_field(*about, "smtp_server").empty()) co_return;
   (void)std::fflush(stdout);
   fmt::print(stderr,
              "note: this node has no mail server (weir.smtp.url), so e-mails appear only in the inbox of the web console\n");
@@ -135,7 +135,7 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   Table table({"ID", "ALERT", "STATE", "APPEARED", "ROW"});
   for (const codec::JsonValue& firing : firings->items) {
     table.add({text_of_field(firing, "id"), text_of_field(firing, "alert"), listed_state(firing),
-               time_of_field(firing, "appeared"), row_text(firing)});
+               time_of_field(firing, "triggered_at"), row_text(firing)});
   }
   table.print();
   const std::string reasons = waiting_reasons(*firings) + (input != nullptr ? waiting_reasons(*input) : "");
@@ -151,8 +151,8 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
     co_return Result<void>();
   }
   fmt::print("alert     {}\nstate     {} since {}\nrow       {}\nappeared  {}\ndue       {}\nattempts  {}\n",
-             printable(text_of_field(firing, "alert")), text_of_field(firing, "state"), time_of_field(firing, "settled"),
-             printable(row_text(firing)), time_of_field(firing, "appeared"), time_of_field(firing, "due"),
+             printable(text_of_field(firing, "alert")), text_of_field(firing, "state"), time_of_field(firing, "updated_at"),
+             printable(row_text(firing)), time_of_field(firing, "triggered_at"), time_of_field(firing, "due"),
              text_of_field(firing, "attempts"));
   if (const std::string why = text_of_field(firing, "waiting_reason"); !why.empty()) fmt::print("waiting   {}\n", printable(why));
   // These are shown only if they differ from those of a single firing.

@@ -24,7 +24,6 @@ struct Command {
   const char* path;       // such as "demo check", which must follow "demo" in the list; "" is the root command
   std::string_view page;  // the output of --help
   std::function<int()> (*declare)(OptionList& options);  // null if the command only has subcommands
-  const char* alias = nullptr;                           // a former last word of `path`; accepted, but not shown or suggested
 };
 
 // Declares the options in a new `Args`, which lives as long as the returned action.

@@ -41,7 +41,6 @@ void CommandTree::add(const Command& command, int64_t started_ns) {
     name.remove_prefix(space + 1);
   }
   CLI::App* const app = parent->add_subcommand(std::string(name));
-  if (command.alias != nullptr) app->alias(command.alias);
   set_page(*app, command.page);
   app->fallthrough(false);
   if (command.declare == nullptr) {
@@ -82,7 +81,6 @@ std::vector<std::string> command_names(const CLI::App& app) {
 std::vector<std::string> option_names(const CLI::App& app) {
   std::vector<std::string> names;
   for (const CLI::Option* one : app.get_options([](const CLI::Option*) { return true; })) {
-    // Further long names are aliases kept for compatibility.
     if (!one->get_lnames().empty()) names.push_back("--" + one->get_lnames().front());
     for (const std::string& name : one->get_snames()) names.push_back("-" + name);
   }

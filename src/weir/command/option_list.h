@@ -42,7 +42,7 @@ class Option {
   CLI::Option* option_;
 };
 
-// A name like "--all,-a" declares an option; a second long name is an alias that completion does not offer. A name without dashes
+// A name like "--all,-a" declares an option. A name without dashes
 // declares a positional argument; these are matched in declaration order.
 class OptionList {
  public:

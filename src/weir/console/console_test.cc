@@ -111,8 +111,7 @@ TEST_F(ConsoleTest, firings) {
       "null,"
       "\"updated_at\":null,"
       "\"attempts\":0,\"error\":null,\"to\":\"a@b.example\",\"subject\":\"Hi\",\"kind\":\"firing\",\"count\":1,"
-      "\"reported_in\":null,\"resolved_at\":null,\"waiting_reason\":null,\"waiting_source\":null,\"waiting_partition\":null,"
-      "\"appeared\":5000,\"settled\":null";
+      "\"reported_in\":null,\"resolved_at\":null,\"waiting_reason\":null,\"waiting_source\":null,\"waiting_partition\":null";
   EXPECT_EQ(get("/api/firings?alert=slow").body, "{\"firings\":[\n" + columns + "}]}\n");
   EXPECT_EQ(get("/api/firings?alert=other").body, "{\"firings\":[]}\n");
   const MonoTime began = world.now();
@@ -136,12 +135,10 @@ TEST_F(ConsoleTest, reports_disk_usage) {
   EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776,"));
 }
 
-// Property: /api/about names the SMTP server under both the standard and the former key.
 TEST_F(ConsoleTest, reports_the_smtp_server) {
   node_info.now.mail = "smtp.example";
   const std::string about = get("/api/about").body;
   EXPECT_THAT(about, HasSubstr("\"smtp_server\":\"smtp.example\""));
-  EXPECT_THAT(about, HasSubstr("\"mail\":\"smtp.example\""));
 }
 
 }  // namespace

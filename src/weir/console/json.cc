@@ -117,7 +117,7 @@ engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
     rows.text_or_null(firing.reported_in == 0 ? "" : fmt::format("{:016x}", firing.reported_in)).time(firing.resolved_at);
     rows.text_or_null(firing.wait.reason).text_or_null(firing.wait.source).integer_or_null(firing.wait.partition);
   }
-  return std::move(rows).take({{"triggered_at", "appeared"}, {"updated_at", "settled"}});
+  return std::move(rows).take();
 }
 
 }  // namespace weir::console

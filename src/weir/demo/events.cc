@@ -174,7 +174,7 @@ void declare_events(OptionList& options, EventsArgs& args) {
   options.number("--users", args.users, 1, 10'000'000);
   options.flag("!--no-clock", args.clock);
   options.flag("--summary", args.summary);
-  options.flag("--scenario,--story", args.story);
+  options.flag("--scenario", args.story);
   options.parsed("--share", [&args](const std::string& text) { return parse_share(text, args); });
 }
 

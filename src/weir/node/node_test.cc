@@ -89,8 +89,8 @@ TEST(Node, pages) {
   for (const char* row : {"kafka_network_requestmetrics_requests_total{request=\"Produce\"} 0", "weir_request_total_us_count{request=\"Fetch\"} 0",
                           "kafka_network_requestmetrics_errors_total{request=\"EndTxn\",error=\"UNKNOWN_SERVER_ERROR\"} 0",
                           "kafka_server_brokertopicmetrics_messagesin_total 0", "kafka_server_brokertopicmetrics_bytesin_total 0",
-                          "kafka_server_brokertopicmetrics_bytesout_total 0", "weir_quota_rests_total{quota=\"producer_byte_rate\"} 0",
-                          "weir_quota_rest_ms_total{quota=\"connection_creation_rate\"} 0", "weir_client_metrics_pushes_total 0",
+                          "kafka_server_brokertopicmetrics_bytesout_total 0", "weir_quota_throttled_total{quota=\"producer_byte_rate\"} 0",
+                          "weir_quota_throttle_time_ms_total{quota=\"connection_creation_rate\"} 0", "weir_client_metrics_pushes_total 0",
                           "kafka_server_leaderreplication_byte_rate 0", "kafka_server_followerreplication_byte_rate 0",
                           "weir_client_metrics_dropped_total 0", "kafka_server_sharesessioncache_sharesessionscount 0",
                           "kafka_server_sharegroupmetrics_recordacknowledgements_total{acktype=\"reject\"} 0"}) {

@@ -10,7 +10,6 @@
 #include "weir/coordinator/rebalances_json.h"
 #include "weir/http/text.h"
 #include "weir/metadata/metrics.h"
-#include "weir/node/http/metric_aliases.h"
 #include "weir/node/http/process_metrics.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
@@ -99,7 +98,6 @@ runtime::Task<std::string> Pages::metrics_text() const {
   co_await coordinator::add_lag_metrics(text, of_.environment.executor, of_.groups, of_.partitions, of_.share_states);
   coordinator::add_share_metrics(text, of_.shares);
   co_await of_.sql.add_metrics(&text);
-  add_metric_aliases(text);
   co_return text;
 }
 

@@ -178,7 +178,6 @@ void declare_acl_check(OptionList& options, AclCheckArgs& args) {
 
 }  // namespace
 
-extern constinit const Command kAclCheckCommand{"acl check", kAclCheckPage, &with_cluster<declare_acl_check, explain_access>,
-                                                "why"};
+extern constinit const Command kAclCheckCommand{"acl check", kAclCheckPage, &with_cluster<declare_acl_check, explain_access>};
 
 }  // namespace weir::cli

@@ -138,7 +138,7 @@ void declare_cert_import(OptionList& options, CertImportArgs& args) {
   const auto file = options.text("file", args.file);
   options.text("--key", args.key_file).needs(file);
   options.text("--password-file", args.password_file).needs(file);
-  options.flag("--revert,--own", args.is_own).excludes(file);
+  options.flag("--revert", args.is_own).excludes(file);
   options.text("--data-dir", args.data_dir);
 }
 

@@ -184,7 +184,7 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
 
 void declare_cluster_balance(OptionList& options, ClusterBalanceArgs& args) {
   options.cluster(args.cluster);
-  options.number("--replicas,--copies", args.replica_count, 1, INT16_MAX);
+  options.number("--replicas", args.replica_count, 1, INT16_MAX);
   declare_throttle(options, args.throttle);
   options.flag("--yes", args.yes);
   options.flag("--dry-run", args.dry_run);

@@ -74,6 +74,6 @@ int start_group_rebalances(const GroupRebalancesArgs& args) {
 }  // namespace
 
 extern constinit const Command kGroupRebalancesCommand{"group rebalances", kGroupRebalancesPage,
-                                                       &command::action<declare_group_rebalances, start_group_rebalances>, "why"};
+                                                       &command::action<declare_group_rebalances, start_group_rebalances>};
 
 }  // namespace weir::cli

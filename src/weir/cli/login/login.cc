@@ -186,7 +186,7 @@ void declare_login(OptionList& options, LoginArgs& args) {
   options.text("--user", args.user);
   options.text("--password-file", args.password_file);
   const auto fingerprint = options.text("--fingerprint", args.fingerprint);
-  options.text("--ca,--authority", args.ca_file).excludes(fingerprint);
+  options.text("--ca", args.ca_file).excludes(fingerprint);
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ void declare_quota_set(OptionList& options, QuotaSetArgs& args) {
   options.bytes("--produce", args.produce, INT64_MAX);
   options.bytes("--consume", args.consume, INT64_MAX);
   options.number("--requests", args.requests);
-  options.number("--mutations,--changes", args.changes);
+  options.number("--mutations", args.changes);
   options.number("--connections", args.connections);
 }
 

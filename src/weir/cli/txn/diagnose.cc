@@ -131,6 +131,6 @@ Task<Result<void>> explain_wait(ClientContext& context, TxnTargetArgs args) {
 }  // namespace
 
 extern constinit const Command kTxnDiagnoseCommand{"txn diagnose", kTxnDiagnosePage,
-                                                   &with_cluster<declare_txn_target, explain_wait>, "why"};
+                                                   &with_cluster<declare_txn_target, explain_wait>};
 
 }  // namespace weir::cli

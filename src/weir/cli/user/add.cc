@@ -212,7 +212,7 @@ void declare_user_add(OptionList& options, UserAddArgs& args) {
   options.texts("--write", args.writes);
   options.texts("--group", args.groups);
   options.one_of("--format", args.format, {"java", std::string(kLibrdkafkaFormat)});
-  options.flag("--expire-tokens,--end-tokens", args.expire_tokens);
+  options.flag("--expire-tokens", args.expire_tokens);
   options.flag("--keep-acls", args.keep_acls);
   options.cluster(args.cluster);
 }

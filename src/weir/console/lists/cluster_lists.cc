@@ -159,7 +159,7 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
     rows.integer_or_null(size.tiered_bytes).text_or_null(size.tier_error);
   }
   std::erase_if(topic_states_, [&](const auto& topic) { return !names.contains(topic.first); });
-  co_return std::move(rows).take({{"retention_ms", "keeps"}});
+  co_return std::move(rows).take();
 }
 
 Task<Result<engine::ViewRows>> ClusterLists::groups() {
@@ -170,7 +170,7 @@ Task<Result<engine::ViewRows>> ClusterLists::groups() {
     rows.integer_or_null(group.lag().value_or(-1)).integer_or_null(group.lag_ms().value_or(-1)).text(group.type);
     rows.integer(admin::count_uncommitted(group));
   }
-  co_return std::move(rows).take({{"lag_ms", "behind"}});
+  co_return std::move(rows).take();
 }
 
 }  // namespace weir::console

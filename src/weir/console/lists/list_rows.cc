@@ -60,16 +60,6 @@ ListRows& ListRows::time(columnar::TimestampUs value) {
   return value == streams::kNoTime || value == 0 ? add(TypeKind::kBigint, {}) : integer(value / 1000);
 }
 
-engine::ViewRows ListRows::take(std::initializer_list<ColumnAlias> aliases) && {
-  for (const ColumnAlias& alias : aliases) {
-    const auto column = result_.schema.find(alias.column);
-    WEIR_ASSERT(column.has_value());
-    result_.schema.fields.push_back({.name = std::string(alias.former_name), .type = {}});
-    for (std::vector<Value>& row : result_.rows) row.push_back(row.at(*column));
-  }
-  return std::move(result_);
-}
-
 Result<engine::ViewRows> select_rows(const engine::ViewRows& all, const engine::Engine::ReadQuery& query) {
   engine::ViewRows found{.schema = all.schema, .key = all.key, .rows = {}, .frontier = all.frontier, .warnings = all.warnings};
   std::vector<std::pair<size_t, std::string_view>> equals;

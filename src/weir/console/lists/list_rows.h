@@ -2,20 +2,14 @@
 // key. No I/O.
 #pragma once
 
-#include <initializer_list>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "weir/engine/engine.h"
 
 namespace weir::console {
-
-// A former name of a column, which clients may still use (docs/http.md, "Former names").
-struct ColumnAlias {
-  std::string_view column;
-  std::string_view former_name;
-};
 
 class ListRows {
  public:
@@ -29,8 +23,7 @@ class ListRows {
   ListRows& json(std::string value);
   ListRows& time(columnar::TimestampUs value);  // written in milliseconds; null if unset
 
-  // Returns the rows. Each alias appends a copy of its column, so that output, filters and sorting support both names.
-  engine::ViewRows take(std::initializer_list<ColumnAlias> aliases = {}) &&;
+  engine::ViewRows take() && { return std::move(result_); }
 
  private:
   ListRows& add(columnar::TypeKind kind, decltype(columnar::Value::datum) value);

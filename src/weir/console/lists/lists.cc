@@ -108,16 +108,15 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
     for (const alert::Silence& silence : object.silences) silenced_until = std::max(silenced_until, silence.until_us);
     rows.json(object.is_paused ? "true" : "false").time(silenced_until);
   }
-  co_return std::move(rows).take({{"notifications", "then"}, {"sent_today", "today"}, {"pending", "waiting"}});
+  co_return std::move(rows).take();
 }
 
 Task<Result<engine::ViewRows>> Lists::firings(engine::Engine::ReadQuery query) {
   // The engine returns the newest firings, by alert, state and kind. Any other filter or order needs a longer scan.
   std::string alert;
   alert::FiringFilter filter;
-  const auto is_trigger_time = [](std::string_view column) { return column == "triggered_at" || column == "appeared"; };
   const bool is_newest_first =
-      query.order.empty() || (query.order.front().descending && is_trigger_time(query.order.front().column));
+      query.order.empty() || (query.order.front().descending && query.order.front().column == "triggered_at");
   size_t limit = is_newest_first ? query.limit : kCountedMax;
   for (const auto& [column, text] : query.equals) {
     if (column == "alert") {

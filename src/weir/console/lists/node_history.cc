@@ -41,16 +41,15 @@ engine::ViewRows NodeHistory::ingest_rates() const {
 engine::ViewRows NodeHistory::info_rows(bool include_details) const {
   ListRows rows({"node", "version", "cluster", "kafka", "smtp_server", "started", "cpu", "memory", "disk_used", "disk_total"});
   rows.integer(node_info_.node).text(node_info_.version).text(node_info_.cluster).text(node_info_.kafka);
-  constexpr ColumnAlias kMailAlias{"smtp_server", "mail"};
   if (!include_details) {
     for (int unknown = 0; unknown < 6; ++unknown) rows.text_or_null("");
-    return std::move(rows).take({kMailAlias});
+    return std::move(rows).take();
   }
   rows.text_or_null(node_info_.mail).integer(node_info_.started).real(cpu_);
   rows.integer(static_cast<int64_t>(node_info_.memory_bytes))
       .integer(static_cast<int64_t>(disk_.total_bytes - disk_.usable_bytes));
   rows.integer(static_cast<int64_t>(disk_.total_bytes));
-  return std::move(rows).take({kMailAlias});
+  return std::move(rows).take();
 }
 
 std::string NodeHistory::info_json(bool include_details) const {

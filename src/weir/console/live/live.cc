@@ -236,7 +236,7 @@ std::string Live::status_json(const ClientPanels& shown, const ClientDashboards&
     if (one.is_alert) alert_time = std::max(alert_time, one.frontier.watermark);
   }
   json.field("alert_time", milliseconds_or_null(alert_time));
-  json.field("lag", health.lag).field("behind", health.lag);  // "behind" is the former name
+  json.field("lag", health.lag);
   return json.field("stopped", null_if_empty(health.stopped)).end_object().take();
 }
 

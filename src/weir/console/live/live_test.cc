@@ -27,14 +27,12 @@ struct TestBrowser {
     events.push_back(now);
     last_id = event.substr(4, event.find('\n') - 4);
     stopped = json->field("stopped")->text;
-    EXPECT_EQ(json->field("lag")->text, json->field("behind")->text);
     for (const auto& [id, panel] : json->field("panels")->fields) {
       auto& rows = panels[id];
       if (panel.field("reset") != nullptr) {
         rows.clear();
         resets.push_back(id);
       }
-      EXPECT_EQ(codec::json_text_of(*panel.field("deleted")), codec::json_text_of(*panel.field("gone")));
       for (const auto& key : panel.field("deleted")->items) rows.erase(key.text);
       for (const auto& row : panel.field("rows")->items) rows[row.items[0].text] = codec::json_text_of(row.items[1]);
     }
@@ -235,21 +233,15 @@ TEST_F(LiveTest, disconnects_a_stalled_browser) {
   close(quick);
 }
 
-// Property: lists and their columns can be selected by their standard and former names, and rows have both. Fails if a client of
-// an earlier release stops working.
-TEST_F(LiveTest, accepts_former_names) {
+TEST_F(LiveTest, streams_throughput_and_filtered_firings) {
   alert::Firing firing{.id = 1, .alert = "slow"};
   firing.appeared = 5'000'000;
   engine.fired = {firing};
   TestBrowser browser;
-  open(browser,
-       "/api/live?panel=t%3D~throughput&panel=f%3D~flow&panel=new%3D~firings%3Border%3D-triggered_at"
-       "&panel=old%3D~firings%3Border%3D-appeared%3Bwhere%3Dappeared:5000");
+  open(browser, "/api/live?panel=t%3D~throughput&panel=f%3D~firings%3Border%3D-triggered_at%3Bwhere%3Dtriggered_at:5000");
   world.run_for(3500ms);
-  EXPECT_GE(browser.panels["f"].size(), 3u);
-  EXPECT_EQ(browser.panels["f"], browser.panels["t"]);
-  EXPECT_THAT(browser.panels["new"]["0000000000000001"], HasSubstr("\"triggered_at\":5000"));
-  EXPECT_EQ(browser.panels["old"], browser.panels["new"]);
+  EXPECT_GE(browser.panels["t"].size(), 3u);
+  EXPECT_THAT(browser.panels["f"]["0000000000000001"], HasSubstr("\"triggered_at\":5000"));
   close(browser);
 }
 

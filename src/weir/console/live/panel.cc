@@ -93,7 +93,7 @@ std::string Panel::changes_since(uint64_t seen) const {
     if (rows_.contains(deletion->second)) continue;  // reinserted since
     deleted.emplace_back(deletion->second);
   }
-  json.key("deleted").array(deleted).key("gone").array(deleted);  // "gone" is the former name
+  json.key("deleted").array(deleted);
   if (!error_.empty()) json.field("error", error_);
   formatted_revisions_ = revisions;
   return formatted_ = json.end_object().take();

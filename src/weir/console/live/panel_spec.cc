@@ -46,7 +46,7 @@ Result<PanelSpec> parse_panel(std::string_view text) {
     const std::string_view part = take_part(rest, ';');
     if (is_first) {
       if (part.empty()) return invalid_panel(text);
-      spec.query.view = part == "~flow" ? "~throughput" : part;  // "~flow" is the former name
+      spec.query.view = part;
     } else if (part.starts_with("order=")) {
       const bool descending = part.substr(6).starts_with('-');
       spec.query.order.push_back({.column = std::string(part.substr(descending ? 7 : 6)), .descending = descending});

@@ -421,8 +421,7 @@ http::Response AuthHandler::start_session(const http::Request& request, const au
   codec::JsonWriter json;
   add_user_fields(json.begin_object(), caller);
   if (!logout_url.empty()) json.field("logout_url", logout_url);
-  json.field(for_console ? "key" : "token", secret).field("expires_at", ticket.until);
-  json.field("until", ticket.until).end_object();  // the former name of "expires_at"
+  json.field(for_console ? "key" : "token", secret).field("expires_at", ticket.until).end_object();
   http::Response response = http::json_response(json.take());
   response.fields.push_back({"Cache-Control", "no-store"});
   if (for_console) response.fields.push_back(cookie(request, ticket.text, (ticket.until - now) / 1000));

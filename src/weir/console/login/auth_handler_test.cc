@@ -170,8 +170,7 @@ TEST_F(AuthHandlerTest, bearer) {
   EXPECT_EQ(http::find_field(in.fields, "Set-Cookie"), nullptr);
   const auto parsed = codec::parse_json(in.body);
   ASSERT_TRUE(parsed && parsed->field("token") != nullptr) << in.body;
-  ASSERT_TRUE(parsed->field("expires_at") != nullptr && parsed->field("until") != nullptr) << in.body;
-  EXPECT_EQ(parsed->field("expires_at")->text, parsed->field("until")->text);
+  ASSERT_TRUE(parsed->field("expires_at") != nullptr) << in.body;
   const http::Field token{"Authorization", "Bearer " + parsed->field("token")->text};
   EXPECT_EQ(get("/views", {token}).status, 200);
   world.run_for(std::chrono::milliseconds(Tickets::kLifetimeMs));

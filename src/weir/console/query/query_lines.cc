@@ -60,7 +60,7 @@ void QueryLines::add(engine::ResultChunk chunk) {
   codec::JsonWriter json;
   json.begin_object().key("progress").begin_object().field("read", progress.records);
   const auto remaining = progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records);
-  json.field("remaining", remaining).field("left", remaining);  // "left" is the former name
+  json.field("remaining", remaining);
   if (!chunk.is_last && !chunk.warnings.empty()) json.field("warning", engine::warnings_text(chunk.warnings));
   parts_.emplace_back(json.end_object().end_object().take_line());
   if (chunk.is_last) add_end(fmt::format("SELECT {}", rows_), "", chunk.warnings);

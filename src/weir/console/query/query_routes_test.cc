@@ -70,7 +70,7 @@ TEST_F(QueryRoutesTest, rows_as_lines) {
             "{\"columns\":[{\"name\":\"id\",\"type\":\"bigint\"},{\"name\":\"name\",\"type\":\"text\"},"
             "{\"name\":\"more\",\"type\":\"jsonb\"},{\"name\":\"at\",\"type\":\"timestamp with time zone\"}]}\n"
             "{\"rows\":[[\"9007199254740993\",\"<b>\\\"x\\\"</b>\",null,\"1970-01-01T00:00:01Z\"]]}\n"
-            "{\"progress\":{\"read\":7,\"remaining\":0,\"left\":0}}\n"
+            "{\"progress\":{\"read\":7,\"remaining\":0}}\n"
             "{\"end\":{\"tag\":\"SELECT 1\",\"text\":null,\"warning\":null}}\n");
 }
 
@@ -81,7 +81,7 @@ TEST_F(QueryRoutesTest, streams_rows_incrementally) {
   open("SELECT id FROM x");
   world.run_for(100ms);
   EXPECT_THAT(read, HasSubstr("{\"rows\":[[\"1\","));
-  EXPECT_THAT(read, HasSubstr("{\"progress\":{\"read\":10,\"remaining\":90,\"left\":90}}"));
+  EXPECT_THAT(read, HasSubstr("{\"progress\":{\"read\":10,\"remaining\":90}}"));
   read.clear();
   world.run_for(1s);
   EXPECT_THAT(read, HasSubstr("progress"));

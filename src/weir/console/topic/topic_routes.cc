@@ -244,8 +244,7 @@ Task<Result<TimestampMs>> TopicRoutes::time_after_all(std::string topic, const O
 // offset at or after each edge.
 Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, const OffsetRanges* spans,
                                                          const http::Request* request) {
-  const std::string* requested = request->parameter("buckets");
-  if (requested == nullptr) requested = request->parameter("parts");  // the former name
+  const std::string* const requested = request->parameter("buckets");
   if (requested == nullptr) co_return "null";
   WEIR_CO_TRY(const size_t buckets, parse_limit(*requested, kBucketsMax));
   const RecordSource source = source_for(*request);
@@ -309,7 +308,7 @@ Task<http::Response> TopicRoutes::topic(http::Request request) {
   for (const auto& [partition, span] : *found) {
     json.begin_object().field("partition", partition).field("first", span.begin).field("next", span.end).end_object();
   }
-  json.end_array().key("histogram").raw(*histogram).key("over_time").raw(*histogram);  // "over_time" is the former name
+  json.end_array().key("histogram").raw(*histogram);
   co_return http::json_response(json.end_object().take());
 }
 
@@ -387,7 +386,6 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     json.field("before", scanned->is_exhausted ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));
   } else {
     json.field("from", next).field("end_reached", scanned->is_exhausted);
-    json.field("is_over", scanned->is_exhausted);  // the former name of "end_reached"
   }
   co_return budget_.respond(json.end_object().take());
 }

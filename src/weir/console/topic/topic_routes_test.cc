@@ -62,7 +62,7 @@ TEST_F(TopicRoutesTest, resumes_from_offsets) {
   response = read("/records?from=" + from);
   EXPECT_THAT(values(response), ElementsAre("c", "d"));
   EXPECT_THAT(values(read("/records?from=" + response.field("from")->text)), ElementsAre());
-  EXPECT_THAT(get("/api/topics/shop.events/records?from=" + from).body, HasSubstr("\"end_reached\":true,\"is_over\":true"));
+  EXPECT_THAT(get("/api/topics/shop.events/records?from=" + from).body, HasSubstr("\"end_reached\":true"));
   EXPECT_THAT(values(read("/records?offset=1&limit=1")), ElementsAre("c"));
 }
 
@@ -107,9 +107,8 @@ TEST_F(TopicRoutesTest, reports_offset_ranges_and_invalid_parameters) {
   write(0, "a");
   EXPECT_EQ(get("/api/topics/shop.events").body,
             "{\"topic\":\"shop.events\",\"partitions\":[{\"partition\":0,\"first\":0,\"next\":1},"
-            "{\"partition\":1,\"first\":0,\"next\":0}],\"histogram\":null,\"over_time\":null}\n");
-  for (const std::string name : {"buckets", "parts"})
-    EXPECT_THAT(get("/api/topics/shop.events?" + name + "=x").body, HasSubstr("must be an integer")) << name;
+            "{\"partition\":1,\"first\":0,\"next\":0}],\"histogram\":null}\n");
+  EXPECT_THAT(get("/api/topics/shop.events?buckets=x").body, HasSubstr("must be an integer"));
   EXPECT_EQ(get("/api/topics/missing").status, 404);
   EXPECT_THAT(get("/api/topics/shop.events/records?limit=x").body, HasSubstr("limit must be an integer from 0 to 1000"));
   EXPECT_THAT(get("/api/topics/shop.events/records?from=7").body, HasSubstr("from must be PARTITION:OFFSET,..."));

@@ -7,7 +7,6 @@
 #include "weir/console/stored_state.h"
 #include "weir/node/auth/allow_all.h"
 #include "weir/node/http/http_service.h"
-#include "weir/node/http/metric_aliases.h"
 #include "weir/node/http/process_metrics.h"
 #include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/endpoint_listener.h"
@@ -45,7 +44,6 @@ class SqlPages final : public http::Handler, public console::NodeInfoSource, pub
       EngineMetrics metrics = co_await read_engine_metrics(&host_);
       metrics.endpoints = endpoints_.metrics();
       add_engine_metrics(response.body, std::move(metrics));
-      add_metric_aliases(response.body);
     } else if (request.path() == "/healthz") {
       response.body = "alive\n";
     } else if (request.path() == "/readyz") {
