@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/alert/delivery/messages.h"
+#include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/catalog/object_identity.h"
@@ -189,6 +190,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
     if (change != nullptr && !change->from.empty() && deployment_->has_separate_nodes())
       added.warnings = {"only objects on this node were reassigned; run the statement on the other nodes too"};
   }
+  WEIR_ASSERT(checked.results.size() == checked.prepared.size(), checked.results.size(), checked.prepared.size());
   WEIR_CO_CHECK(report_forced_drops(checked.prepared, is_restricted ? seen : checked.prepared,
                                     context_.member_support().planner_version, checked.results));
   co_return checked;
@@ -196,6 +198,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
                                                                        const auth::Caller* caller, TopicSwitch topic) {
+  WEIR_ASSERT(lock_.available() == 0);
   const MonoTime deadline = context_.env.executor.now() + kConflictRetryTimeMax;
   for (;;) {
     co_await deployment_->begin();
@@ -336,6 +339,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   co_await record_first_offsets(&context_, &*plan);
   WEIR_CO_CHECK(co_await offset_groups_.prepare_change(&*plan));
   WEIR_CO_CHECK(co_await topic.check_copy(&context_));
+  WEIR_ASSERT(!topic.awaits_copy() && !options.dry_run);
   const Result<void> applied = co_await deployment_->apply(change);
   indexes_.update(deployment_->jobs());
   WEIR_CO_CHECK(applied);

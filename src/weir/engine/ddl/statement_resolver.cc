@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/ddl/local_resources.h"
@@ -75,6 +76,8 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
       if (wanted->connector != nullptr && !missing_column) unchanged.insert(wanted->statement);
       continue;
     }
+    WEIR_ASSERT(allowed.has_value(), wanted->object);
+    WEIR_ASSERT(!is_same || known == nullptr || wanted->is_refresh || is_repeated, wanted->object);
     WEIR_CO_CHECK(check_local_resources(context_, store_.objects(), *caller, wanted->object, wanted->statement));
     const client::Patience patience{Deadline::at(context_.env.executor.now() + kResolveTimeMax), request->stop.token()};
     Task<Result<sql::Resolution>> lookup = wanted->connector != nullptr

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/assert.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/query_error.h"
 #include "weir/sql/resolution.h"
@@ -38,6 +39,7 @@ Result<void> TopicSwitch::follow(const std::vector<sql::Prepared>& statements) {
 }
 
 void TopicSwitch::add_notes(std::vector<TableTopic>& entries) const {
+  WEIR_ASSERT(replaced == nullptr || (!generated.empty() && generated != replaced->topic), generated);
   if (replaced != nullptr)
     TopicNotes(entries, replaced->topic).note_move(replaced->name, generated, keeps_rows);
   else if (!generated.empty())
@@ -46,6 +48,7 @@ void TopicSwitch::add_notes(std::vector<TableTopic>& entries) const {
 
 Task<Result<void>> TopicSwitch::check_copy(EngineContext* context) const {
   if (!keeps_rows) co_return Result<void>();
+  WEIR_ASSERT(replaced != nullptr && rewrite != nullptr && rewrite->copied.has_value());
   WEIR_CO_TRY(const TopicExtent now, co_await read_topic_extent(context, replaced->topic));
   if (now.id != rewrite->copied->id || now.ends != rewrite->copied->ends) {
     co_return fail(

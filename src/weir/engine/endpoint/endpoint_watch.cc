@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/assert.h"
 #include "weir/columnar/expression/parameter.h"
 #include "weir/columnar/row.h"
 #include "weir/sql/planner/key_ranges.h"
@@ -64,20 +65,25 @@ EndpointWatch::EndpointWatch(std::shared_ptr<const sql::Endpoint> endpoint, Mark
 
 void EndpointWatch::add(uint64_t id, std::span<const columnar::Value> values) {
   const columnar::ParameterScope parameters(values);
+  WEIR_ASSERT(!keys_.contains(id), id);
   std::vector<Key>& keys = keys_[id];
   for (Input& input : inputs_) input.subscribers[keys.emplace_back(input.key())].insert(id);
 }
 
 void EndpointWatch::remove(uint64_t id) {
+  WEIR_ASSERT(keys_.contains(id), id);
   const std::vector<Key> keys = std::move(keys_.extract(id).mapped());
   for (size_t i = 0; i < inputs_.size(); ++i) {
     const auto found = inputs_[i].subscribers.find(keys[i]);
+    WEIR_ASSERT(found != inputs_[i].subscribers.end() && found->second.contains(id), id, i);
     found->second.erase(id);
     if (found->second.empty()) inputs_[i].subscribers.erase(found);
+    WEIR_ASSERT(inputs_[i].subscribers.size() <= keys_.size(), i, inputs_[i].subscribers.size(), keys_.size());
   }
 }
 
 void EndpointWatch::observe(size_t input, streams::View* view) {
+  WEIR_ASSERT(input < inputs_.size(), input, inputs_.size());
   Input& one = inputs_[input];
   if (view == one.view && (view == nullptr || view->changed_epoch() == one.changed_epoch)) return;
   note_other_change();

@@ -3,7 +3,9 @@
 //
 // Owner: EndpointService, on the engine's shard.
 //
-// Invariants: after a change of an input, every subscriber that it may affect is marked, at once or by mark_all_if_due().
+// Invariants:
+// - Each subscriber is listed under one key of each input.
+// - After a change of an input, every subscriber that it may affect is marked, at once or by mark_all_if_due().
 #pragma once
 
 #include <deque>

@@ -24,6 +24,7 @@ class ConversionPasses {
   bool is_claimed(const Table& table) const { return claimed_.contains(&table); }
   // Makes the first step fail.
   void fail(std::string reason);
+  bool will_fail() const { return will_fail_; }
 
   Result<Step> step();
 
@@ -34,6 +35,7 @@ class ConversionPasses {
   };
   std::deque<Pass> passes_;
   size_t next_step_ = 0;
+  bool will_fail_ = false;
   std::set<const Table*> claimed_;
 };
 

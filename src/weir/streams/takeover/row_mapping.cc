@@ -3,6 +3,7 @@
 #include <numeric>
 #include <utility>
 
+#include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/map.h"
 
@@ -33,6 +34,7 @@ bool RowMapping::is_identity() const {
 }
 
 void RowMapping::apply(const Batch& rows, Output& out) const {
+  WEIR_ASSERT(columns.size() == to->fields.size(), columns.size(), to->fields.size());
   std::vector<uint32_t> selected(rows.rows);
   std::iota(selected.begin(), selected.end(), 0);
   columnar::RowErrors errors;
@@ -51,6 +53,7 @@ void RowMapping::apply(const Batch& rows, Output& out) const {
 }
 
 Batch RowMapping::project(const Batch& rows) const {
+  WEIR_ASSERT(columns.size() == to->fields.size(), columns.size(), to->fields.size());
   Batch result{.schema = to, .weights = rows.weights, .rows = rows.rows};
   columnar::RowErrors errors;
   for (const ExpressionPtr& column : columns) result.columns.push_back(column->evaluate(rows, nullptr, errors));

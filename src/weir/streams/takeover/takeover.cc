@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/streams/json_key_scope.h"
 #include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/rank/rank_row.h"
@@ -74,8 +75,10 @@ TableConversion project_top_n_rows(const RowMapping& mapping, RankingOperator& t
 
 void add_step_passes(const StepTakeover& step, OldAndNew<Graph*> graphs, PlantedBug planted, ConversionPasses& passes) {
   const OldAndNew<Operator*> operators{graphs.old->operator_at(step.lines.old), graphs.next->operator_at(step.lines.next)};
+  WEIR_ASSERT(operators.old != nullptr && operators.next != nullptr, step.lines.old, step.lines.next);
   const OldAndNew<std::vector<Table*>> tables{operators.old->tables(), operators.next->tables()};
   if (tables.next.empty() || passes.is_claimed(*tables.next.front())) return;  // a shared step is listed for each reader
+  WEIR_ASSERT(!(step.upsert || step.top_n) || !tables.old.empty(), step.lines.old);
   if (step.group) add_group_passes(step, operators, planted, passes);
   if (step.schedule) add_schedule_passes(step, graphs, passes);
   if (step.upsert && !step.upsert->is_identity())
@@ -103,6 +106,7 @@ void ConversionPasses::add(size_t steps, Work work) {
 }
 
 void ConversionPasses::add(const Table& from, Table& into, TableConversion convert) {
+  WEIR_ASSERT(&from != &into, into.name());
   claim(into);
   if (from.size() == 0) return;
   const size_t ranges = from.size() < kRangedConversionRowsMin ? kRanges : 1;
@@ -122,6 +126,8 @@ void ConversionPasses::add(const Table& from, Table& into, TableConversion conve
 }
 
 void ConversionPasses::fail(std::string reason) {
+  WEIR_ASSERT(next_step_ == 0, next_step_);
+  will_fail_ = true;
   passes_.push_front({1, [reason = std::move(reason)](size_t) -> Result<void> { return cannot_continue(reason); }});
 }
 
@@ -135,24 +141,40 @@ Result<Step> ConversionPasses::step() {
   return passes_.empty() ? Step::kDone : Step::kMoreOutput;
 }
 
-struct StateConverter::State : ConversionPasses {};
+struct StateConverter::State : ConversionPasses {
+  std::vector<std::pair<const Table*, size_t>> old_sizes;
+  bool has_failed = false;
+};
 
 StateConverter::StateConverter(const Takeover& takeover, Dataflow& old, Dataflow& next) : state_(std::make_unique<State>()) {
+  for (const Table* const table : next.tables()) WEIR_ASSERT(table->size() == 0, next.name(), table->name());
+  for (const Table* const table : old.tables()) state_->old_sizes.emplace_back(table, table->size());
   if (takeover.planted == PlantedBug::kEmptyTakeover) return;
   if (takeover.may_retract_unchecked && is_view_with_failed_rows(old))
     state_->fail("it lacks rows that a removed expression could not compute, and must be rebuilt");
   for (const StepTakeover& step : takeover.steps) add_step_passes(step, {old.graph(), next.graph()}, takeover.planted, *state_);
   add_result_passes(takeover, {&old, &next}, *state_);
-  if (takeover.planted != PlantedBug::kLostOutbox)
-    add_unclaimed_tables({old.tables(), next.tables()}, takeover.own_tables, *state_);
+  if (takeover.planted == PlantedBug::kLostOutbox) return;
+  add_unclaimed_tables({old.tables(), next.tables()}, takeover.own_tables, *state_);
+  for (const Table* const table : next.tables())
+    WEIR_ASSERT(state_->will_fail() || state_->is_claimed(*table), next.name(), table->name());
 }
 
 StateConverter::StateConverter(const Takeover& takeover, const Table& old_rows, Table& rows) : state_(std::make_unique<State>()) {
+  WEIR_ASSERT(rows.size() == 0, rows.name());
+  state_->old_sizes.emplace_back(&old_rows, old_rows.size());
   add_copy_passes(takeover, old_rows, rows, *state_);
 }
 
 StateConverter::~StateConverter() = default;
 
-Result<Step> StateConverter::step() { return state_->step(); }
+Result<Step> StateConverter::step() {
+  WEIR_ASSERT(!state_->has_failed);
+  Result<Step> step = state_->step();
+  state_->has_failed = !step;
+  if (step != Step::kDone) return step;
+  for (const auto& [table, size] : state_->old_sizes) WEIR_ASSERT(table->size() == size, table->name(), table->size(), size);
+  return step;
+}
 
 }  // namespace weir::streams

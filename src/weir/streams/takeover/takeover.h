@@ -3,6 +3,8 @@
 //
 // It covers Dataflow::tables(). The caller carries over what the job stores: positions, the watermarks of the sources, row issues
 // and the tables of late records.
+//
+// Invariants: the old tables keep their rows, and every new table is converted or copied.
 #pragma once
 
 #include <memory>

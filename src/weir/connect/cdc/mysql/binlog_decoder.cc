@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/base/text_decoder.h"
@@ -31,6 +32,7 @@ BinlogDecoder::BinlogDecoder(const CaptureSettings& settings, const MysqlServer&
 }
 
 void BinlogDecoder::set_tables(std::vector<MysqlTable> tables) {
+  WEIR_ASSERT(tables.size() == listed_.size(), tables.size(), listed_.size());
   definitions_ = std::move(tables);
   std::vector<CapturedTable> captured;
   captured.reserve(definitions_.size());
@@ -86,6 +88,7 @@ Result<ChangeRecorder::Outcome> BinlogDecoder::take_step() {
     if (queued_.remaining() == 0) queue_ = Bytes();
     return outcome;
   }
+  WEIR_ASSERT(is_chunk_due());
   std::optional<Chunk> chunk = merge_.on_marker("");
   WEIR_ASSERT(chunk);
   set_commit_time(position_.valid_from_us != 0 ? position_.valid_from_us : origin_.now_ms * 1000);
@@ -152,6 +155,7 @@ Result<void> BinlogDecoder::begin_transaction(const mysql::Event& event) {
 }
 
 void BinlogDecoder::end_transaction() {
+  WEIR_ASSERT(is_in_transaction_);
   is_in_transaction_ = false;
   xa_.reset();
   std::erase_if(prepared_, [&](const XaTransaction& one) { return one.xid == ending_xid_; });
@@ -177,6 +181,7 @@ ChangeRecorder::Outcome BinlogDecoder::lose(std::optional<size_t> table, std::st
                         table ? "table " + listed_[*table].name.text() : "all tables", transaction_.gtid.text());
   const bool is_new = !table || !position_.tables[*table].lacks_rows;
   for (size_t i = table.value_or(0); i < (table ? *table + 1 : tables_.size()); ++i) lose_change(i);
+  WEIR_ASSERT(!table || position_.tables[*table].lacks_rows, table.value_or(0));
   // The server's settings may have changed.
   return is_new ? Outcome::kReadCatalog : Outcome::kContinue;
 }

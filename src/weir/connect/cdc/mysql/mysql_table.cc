@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/crc32c.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
@@ -189,7 +190,12 @@ MysqlTable mysql_table_of(const Result<std::vector<mysql::Rows>>& shown, const M
   if (!key.empty()) captured.skip_unless(set_table_key(captured, key));
   captured.has_invalid_column_list = was_valid && captured.stop;
   if (listed.declared != nullptr) captured.skip_unless(check_key_format(captured, progress));
+  WEIR_ASSERT(table.fields.size() == captured.format.fields.size(), table.fields.size(), captured.format.fields.size());
   if (!listed.is_running) return table;
+  for (const auto& field : captured.format.fields) {
+    const bool is_declared = std::ranges::contains(listed.declared->columns, field.column.name, &SourceTable::Column::name);
+    WEIR_ASSERT(is_declared || std::ranges::contains(key, field.column.name), listed.relation, field.column.name);
+  }
   for (const SourceTable::Column& column : listed.declared->columns) {
     const std::optional<size_t> field = captured.format.find(column.name);
     if (field && captured.format.fields[*field].type.type != column.type) table.retyped[*field] = column.type;
