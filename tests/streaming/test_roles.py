@@ -1,9 +1,11 @@
 """The SQL statements for roles and privileges, and the objects that a role owns."""
 
+import base64
 import contextlib
 import json
 import subprocess
 import unittest
+import urllib.error
 import urllib.request
 
 from compat import identity
@@ -364,6 +366,70 @@ class ObjectPrivilegeTest(SecuredTest):
         admin("ALTER MATERIALIZED VIEW shown RESUME")
         rows = self.eventually(lambda: self.query_as("bob", "SELECT * FROM shown, derived"), ignoring=Failure)
         self.assertEqual(rows, ["1|1"])
+
+    def test_a_mask_applies_when_its_statement_returns(self):
+        admin = self.node.query
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT id, max({}) AS card FROM cards GROUP BY id"
+        admin("CREATE TABLE cards (id int, card text)", "INSERT INTO cards SELECT 1, 'c' || n FROM generate_series(1, 300000) n")
+        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT SELECT ON shown TO bob")
+        admin(view.format("left(card, 1)"), "INSERT INTO cards VALUES (2, 'secret')")
+        self.assertEqual(self.query_as("bob", "SELECT card FROM shown WHERE id = 1"), ["c"])
+        self.eventually(lambda: self.query_as("bob", "SELECT card FROM shown WHERE id = 2"), ["s"])
+
+    def test_counts_and_records_show_no_earlier_row(self):
+        self.node.create_topic("changes")
+        self.produce("changes", 1, {"op": "c", "after": {"id": 1, "city": "erased"}})
+        self.produce("changes", 1, {"op": "u", "before": {"id": 1, "city": "erased"}, "after": {"id": 1, "city": "Lyon"}})
+        self.node.query(
+            "CREATE SOURCE cities (id int, city text) WITH (topic = 'changes', format = 'debezium')",
+            "GRANT SELECT ON cities, customers TO alice",
+        )
+        for name in ("cities", "customers"):
+            self.assert_rejected("earlier rows", "alice", f"EXPLAIN ANALYZE SELECT * FROM {name} WHERE city = 'erased'")
+        self.query_as("alice", "CREATE DASHBOARD billing.board (TABLE 'a' AS SELECT count(*) FROM cities)")
+        request = urllib.request.Request(
+            self.node.url + "/api/dashboards/records?name=billing.board",
+            json.dumps({"panel": 0, "row": ["1"]}).encode(),
+            {"Authorization": "Basic " + base64.b64encode(b"alice:secret").decode(), "Content-Type": "application/json"},
+        )
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with self.assertRaises(urllib.error.HTTPError) as rejected:
+            opener.open(request, timeout=WAIT_SECONDS)
+        with rejected.exception as response:
+            self.assertIn("source records require READ", response.read().decode())
+        self.node.query("GRANT SELECT ON topics.changes TO alice")
+        with opener.open(request, timeout=WAIT_SECONDS) as response:
+            self.assertIn("erased", response.read().decode())
+
+    def test_a_function_is_not_swapped_under_an_endpoint(self):
+        function = "CREATE FUNCTION billing.initial(x text) RETURNS text RETURN {}"
+        self.query_as("alice", function.format("left(x, 1)"))
+        self.node.query("CREATE ENDPOINT initials WITH (access = 'public') AS SELECT billing.initial(city) FROM customers")
+        self.query_as("alice", "DROP FUNCTION billing.initial FORCE")
+        self.assert_rejected("an endpoint that you are not authorized to replace", "alice", function.format("x"))
+        self.node.query("DROP ENDPOINT initials")
+        self.query_as("alice", function.format("x"))
+
+    def test_a_paused_view_does_not_show_a_new_function_body(self):
+        function = "CREATE OR REPLACE FUNCTION label(n int) RETURNS text RETURN '{}' || n"
+        self.node.query(function.format("first"), "GRANT EXECUTE ON FUNCTION label TO alice")
+        self.query_as("alice", "CREATE MATERIALIZED VIEW billing.labels AS SELECT id, label(id) FROM orders")
+        self.node.query(function.format("second"), "REVOKE EXECUTE ON FUNCTION label FROM alice")
+        self.assert_rejected('"billing.labels" would show the new definition', None, function.format("secret"))
+        self.node.command("sql", "load", "--yes", "-e", function.format("accepted"))
+
+    def test_a_schema_does_not_open_what_is_outside_its_tables(self):
+        self.node.query(
+            "CREATE TABLE billing.notes (note text)",
+            "CREATE ALERT billing.seen AS SELECT id, city FROM customers",
+            "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob",
+        )
+        firings = "SELECT count(*) FROM weir.firings"
+        self.eventually(lambda: self.query_as("alice", firings), ["2"])
+        self.assertEqual(self.query_as("bob", firings, "SELECT count(*) FROM billing.notes"), ["0", "0"])
+        move = "ALTER TABLE billing.notes SET SCHEMA public"
+        self.assert_rejected("the users of its old schema may read or write", None, move)
+        self.node.command("sql", "load", "--yes", "-e", move)
 
     def test_a_sink_gets_no_row_after_a_revocation(self):
         admin = self.node.query

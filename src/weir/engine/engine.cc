@@ -6,6 +6,7 @@
 
 #include "weir/alert/firing/redaction.h"
 #include "weir/base/sql_state.h"
+#include "weir/engine/access/replacement_wait.h"
 #include "weir/engine/backtest/query_backtest.h"
 #include "weir/engine/backtest/start_forecast.h"
 #include "weir/engine/connector/connector_report.h"
@@ -105,7 +106,11 @@ Task<Result<std::vector<StatementResult>>> Engine::State::execute_ddl(std::strin
   const StartForecast forecast{context, deployment, queries, backtests, options.request, options.dry_run};
   std::vector<DataflowDefinition> alerts;
   if (!options.skips_known_version) options.new_alerts = &alerts;
+  const RequestPtr waiting = options.dry_run || options.skips_known_version ? nullptr : options.request;
+  Replacements earlier = shared_replacements(store.objects(), *caller);
   auto results = co_await ddl.execute(std::move(sql), std::move(options), caller);
+  if (results && waiting != nullptr)
+    WEIR_CO_CHECK(co_await wait_for_replacements(&context, deployment, std::move(earlier), caller, waiting->stop.token()));
   if (results && !results->empty()) co_await forecast_starts(forecast, &alerts, &results->back());
   co_return results;
 }

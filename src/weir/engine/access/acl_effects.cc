@@ -103,6 +103,25 @@ std::vector<Namesake> readable_namesakes(const Acls& acls, const Objects& before
   return found;
 }
 
+std::vector<Namesake> topics_left_open(const Acls& acls, const Objects& before, const Objects& next, const std::string& author) {
+  std::vector<Namesake> found;
+  for (const ObjectEntry& entry : next.file.objects) {
+    if (before.entry(entry.name) != nullptr) continue;
+    const auto old = std::ranges::find(before.file.objects, entry.identity_or_name(), &ObjectEntry::identity_or_name);
+    const std::string& topic = next.catalog.find(entry.name)->topic;
+    if (old == before.file.objects.end() || topic.empty()) continue;
+    const auto stays = [&](const AclBinding& acl) {
+      const bool is_use =
+          allows_reading(acl) || (acl.resource_type == kAclTopic && acl.permission == kAclAllow && acl.operation == kAclWrite);
+      return is_use && acl.pattern_type == kAclPrefixed && acl.principal != author && topic.starts_with(acl.resource) &&
+             old->name.starts_with(acl.resource) && !entry.name.starts_with(acl.resource);
+    };
+    if (before.catalog.schema_of(old->name) != next.catalog.schema_of(entry.name) && std::ranges::any_of(acls, stays))
+      found.push_back({entry.name, topic});
+  }
+  return found;
+}
+
 void record_earlier_readers(const Acls& acls, bool is_open, const Objects& before, Objects& next) {
   if (std::ranges::none_of(next.file.objects, [](const ObjectEntry& entry) { return entry.previous.has_value(); })) return;
   for (ObjectEntry& entry : next.file.objects) {

@@ -24,6 +24,9 @@ struct Namesake {
 // The objects with a new name that an ACL already lets a principal other than `author` read. A topic of that name may exist.
 std::vector<Namesake> readable_namesakes(const Acls& acls, const Objects& before, const Objects& next, const std::string& author);
 
+// The relations that leave their schema, while a prefix ACL of a principal other than `author` opens only their topic.
+std::vector<Namesake> topics_left_open(const Acls& acls, const Objects& before, const Objects& next, const std::string& author);
+
 // Sets ObjectEntry::earlier_readers in `next`. `is_open`: a name without ACLs is open to everyone.
 void record_earlier_readers(const Acls& acls, bool is_open, const Objects& before, Objects& next);
 

@@ -36,6 +36,14 @@ Task<Result<void>> check_namesakes(EngineContext* context, std::vector<Namesake>
   co_return Result<void>();
 }
 
+Result<void> check_moved_topics(const std::vector<Namesake>& open) {
+  if (open.empty()) return {};
+  return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                          fmt::format("\"{}\" would keep its topic \"{}\", which the users of its old schema may read or write",
+                                      open.front().object, open.front().topic),
+                          "Copy it with CREATE TABLE AS, or accept that with weir sql load --yes -e STATEMENT."));
+}
+
 }  // namespace
 
 Task<Result<Acls>> read_acls(EngineContext* context) {
@@ -62,8 +70,10 @@ Task<Result<AclChanges>> plan_acl_changes(EngineContext* context, const Objects*
                                           const auth::Caller* caller, bool accepts) {
   WEIR_CO_TRY(const std::optional<Acls> acls, co_await enforced_acls(context));
   if (!acls) co_return AclChanges();
-  if (!accepts)
+  if (!accepts) {
     WEIR_CO_CHECK(co_await check_namesakes(context, readable_namesakes(*acls, *before, *next, caller->principal.text())));
+    WEIR_CO_CHECK(check_moved_topics(topics_left_open(*acls, *before, *next, caller->principal.text())));
+  }
   const auth::RoleDirectory roles = co_await context->options.authorizer->roles_of(*caller);
   record_earlier_readers(*acls, roles.allows_without_acl, *before, *next);
   co_return AclChanges{following_denials(*acls, *before, *next), ended_privileges(*acls, *before, *next)};

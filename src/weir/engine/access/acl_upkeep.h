@@ -23,7 +23,7 @@ Task<Result<void>> add_acls(EngineContext* context, Acls acls);
 Task<Result<void>> remove_acls(EngineContext* context, Acls acls);
 
 // Also records the earlier readers in `next`. Errors: 55000, unless the caller `accepts` that, if the readers of a topic could
-// read a new object of its name.
+// read a new object of its name, or if the users of a schema could use the topic of a relation that leaves it.
 Task<Result<AclChanges>> plan_acl_changes(EngineContext* context, const Objects* before, Objects* next,
                                           const auth::Caller* caller, bool accepts);
 // A failure is only logged, because no later object has the identity of a dropped one.

@@ -25,7 +25,8 @@ AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects)
   if (entry != nullptr && is_of_object(required.name, *objects.catalog.find(entry->name)))
     check.privileges.push_back(resource_of(*entry));
   const std::string_view schema = objects.catalog.schema_of(required.object);
-  if (!schema.empty() && objects.catalog.schema_of(required.name) == schema)
+  const bool is_alert = entry != nullptr && entry->kind == sql::ObjectKind::kAlert;  // it is no table
+  if (!schema.empty() && !is_alert && objects.catalog.schema_of(required.name) == schema)
     check.privileges.push_back(resource_of(*objects.entry(sql::schema_prefix(schema))));
   return check;
 }

@@ -79,15 +79,21 @@ bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::str
          std::ranges::find(views, object->reads.front()) != views.end();
 }
 
+Names source_relations_of(const streams::PlanNode& plan) {
+  Names names;
+  visit_steps_once(plan, [&](const streams::PlanNode& step) {
+    if (step.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(step.name).relation);
+  });
+  return names;
+}
+
 // The sources that the plan reads as of an earlier time.
 Names relations_with_history(const streams::PlanNode& plan) {
   Names names;
   visit_steps_once(plan, [&](const streams::PlanNode& step) {
     if (const sql::LeafName leaf = sql::parse_leaf_name(step.name); leaf.as_of_us) names.emplace(leaf.relation);
-    if (!step.temporal || step.temporal->kind != streams::TemporalMatch::Kind::kVersion) return;
-    visit_steps_once(*step.inputs[1], [&](const streams::PlanNode& input) {
-      if (input.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(input.name).relation);
-    });
+    if (step.temporal && step.temporal->kind == streams::TemporalMatch::Kind::kVersion)
+      names.merge(source_relations_of(*step.inputs[1]));
   });
   return names;
 }
@@ -174,10 +180,11 @@ class PrivilegeList {
   void add_replayed_rows(const sql::Object& object) {
     if (object.logical_plan == nullptr) return;
     add_earlier_rows(object.logical_plan);
-    visit_steps_once(*object.logical_plan, [&](const streams::PlanNode& step) {
-      const sql::ObjectPtr source = step.kind == streams::PlanNode::Kind::kSource ? catalog_.find(step.name) : nullptr;
-      if (source != nullptr && source->plan != nullptr && !has_upsert(*source->plan)) add_earlier_rows(step.name);
-    });
+    for (const std::string& name : source_relations_of(*object.logical_plan)) add_keyless_changes(name);
+  }
+  void add_keyless_changes(const std::string& name) {
+    const sql::ObjectPtr source = catalog_.find(name);
+    if (source != nullptr && source->plan != nullptr && !has_upsert(*source->plan)) add_earlier_rows(name);
   }
 
   // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
@@ -333,6 +340,10 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     }
     required.read(one.reads);
     required.add_earlier_rows(query_plan_of(one));
+    // The counts of its steps include the rows that were deleted or replaced.
+    if (const auto* const analyzed = std::get_if<sql::AnalyzeQuery>(&one.what)) {
+      for (const std::string& name : source_relations_of(*analyzed->query.plan)) required.add_earlier_rows(name);
+    }
     if (const sql::ObjectPtr made = sql::object_of(one); made != nullptr && !one.is_skipped) required.add_replayed_rows(*made);
   }
   return required.take();
@@ -347,6 +358,13 @@ std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const s
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog) {
   PrivilegeList required(catalog);
   required.read({std::string(name)});
+  return required.take();
+}
+
+std::vector<RequiredPrivilege> record_privileges(const sql::Prepared& query, const sql::Catalog& catalog) {
+  PrivilegeList required(catalog);
+  for (const RequiredPrivilege& one : required_privileges({query}, catalog)) required.add(one);
+  for (const std::string& name : query.reads) required.add_keyless_changes(name);
   return required.take();
 }
 

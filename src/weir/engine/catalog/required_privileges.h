@@ -34,6 +34,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
 std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog);
 // The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
+// The privileges needed to list the records from which a query is computed. A change event without a key has the earlier row.
+std::vector<RequiredPrivilege> record_privileges(const sql::Prepared& query, const sql::Catalog& catalog);
 
 // The topics of the keyed sources of which the dataflows need only the current rows.
 Names current_row_topics(std::span<const DataflowDefinition> dataflows);

@@ -223,7 +223,7 @@ Task<Result<std::string>> PanelRecords::read_until_stopped(sql::SelectedRow row)
   // The plan comes from the catalog that the caller saw, which may be older.
   panel_.statement.reads = with_all_inputs(with_all_inputs(panel_.statement.reads, *queries_.visible_catalog), catalog);
   queries_.statements = {panel_.statement};
-  const Result<void> allowed = co_await privileges_.require(&queries_.caller, required_privileges(queries_.statements, catalog));
+  const Result<void> allowed = co_await privileges_.require(&queries_.caller, record_privileges(panel_.statement, catalog));
   if (!allowed) {
     co_return fail(Error(allowed.error().code(),
                          "permission denied: source records require READ on everything that the panel is computed from")

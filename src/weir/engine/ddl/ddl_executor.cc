@@ -10,6 +10,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/access/acl_upkeep.h"
+#include "weir/engine/access/inlined_definitions.h"
 #include "weir/engine/catalog/object_identity.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
@@ -295,6 +296,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   if (const Result<void> kept = sql::check_endpoint_columns(store_.objects().catalog, plan->next.catalog, defined); !kept)
     co_return fail(privileges_.is_restricted(*caller) ? Error(kept.error().sql_state(), std::string(kMovedColumns))
                                                       : kept.error());
+  WEIR_CO_CHECK(
+      co_await check_inlined_definitions(&privileges_, &store_.objects(), &plan->next, &defined, caller, options.accepts));
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects(), context_.options.sender.console_url));
   if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
   apply_pauses(text.prepared, plan->next.file);

@@ -53,12 +53,6 @@ DisplayText displayed(std::string_view text) {
   return out;
 }
 
-// Moves `at` back to the start of a UTF-8 character.
-size_t character_start(std::string_view text, size_t at) {
-  at = character_start(text, at);
-  return at;
-}
-
 }  // namespace
 
 std::unexpected<Error> SourceText::error_at(Span at, SqlState state, std::string_view summary, std::string_view hint) const {
