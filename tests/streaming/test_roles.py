@@ -189,6 +189,10 @@ class ObjectPrivilegeTest(SecuredTest):
         file.write_text(f"{key}|{json.dumps(value)}\n")
         self.node.command("produce", topic, file, "-k", "|")
 
+    def load_accepting(self, *words):
+        line = [self.node.weir, "sql", "load", *words, "--yes", "--data-dir", self.node.work / "data"]
+        subprocess.run(line, check=True, capture_output=True, env=self.node.environment, timeout=WAIT_SECONDS)
+
     def readable_topics(self, user):
         topics = [line.split()[0] for line in self.node.command("topic", "list").splitlines()[1:]]
         readable = []
@@ -222,8 +226,7 @@ class ObjectPrivilegeTest(SecuredTest):
         def load(text):
             file = self.node.work / "report.sql"
             file.write_text(text)
-            line = [self.node.weir, "sql", "load", file, "--yes", "--data-dir", self.node.work / "data"]
-            subprocess.run(line, check=True, capture_output=True, env=self.node.environment, timeout=WAIT_SECONDS)
+            self.load_accepting(file)
 
         load("CREATE MATERIALIZED VIEW report AS SELECT count(*) FROM customers")
         self.node.query("GRANT SELECT ON report TO bob")
@@ -378,8 +381,12 @@ class ObjectPrivilegeTest(SecuredTest):
 
     def test_counts_and_records_show_no_earlier_row(self):
         self.node.create_topic("changes")
-        self.produce("changes", 1, {"op": "c", "after": {"id": 1, "city": "erased"}})
-        self.produce("changes", 1, {"op": "u", "before": {"id": 1, "city": "erased"}, "after": {"id": 1, "city": "Lyon"}})
+        first, second = {"id": 1, "city": "erased"}, {"id": 1, "city": "Lyon"}
+        events = self.node.work / "events"
+        events.write_text(
+            f"{json.dumps({'op': 'c', 'after': first})}\n{json.dumps({'op': 'u', 'before': first, 'after': second})}\n"
+        )
+        self.node.command("produce", "changes", events)
         self.node.query(
             "CREATE SOURCE cities (id int, city text) WITH (topic = 'changes', format = 'debezium')",
             "GRANT SELECT ON cities, customers TO alice",
@@ -416,7 +423,7 @@ class ObjectPrivilegeTest(SecuredTest):
         self.query_as("alice", "CREATE MATERIALIZED VIEW billing.labels AS SELECT id, label(id) FROM orders")
         self.node.query(function.format("second"), "REVOKE EXECUTE ON FUNCTION label FROM alice")
         self.assert_rejected('"billing.labels" would show the new definition', None, function.format("secret"))
-        self.node.command("sql", "load", "--yes", "-e", function.format("accepted"))
+        self.load_accepting("-e", function.format("accepted"))
 
     def test_a_schema_does_not_open_what_is_outside_its_tables(self):
         self.node.query(
@@ -429,7 +436,7 @@ class ObjectPrivilegeTest(SecuredTest):
         self.assertEqual(self.query_as("bob", firings, "SELECT count(*) FROM billing.notes"), ["0", "0"])
         move = "ALTER TABLE billing.notes SET SCHEMA public"
         self.assert_rejected("the users of its old schema may read or write", None, move)
-        self.node.command("sql", "load", "--yes", "-e", move)
+        self.load_accepting("-e", move)
 
     def test_a_sink_gets_no_row_after_a_revocation(self):
         admin = self.node.query
