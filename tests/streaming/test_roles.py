@@ -193,6 +193,10 @@ class ObjectPrivilegeTest(SecuredTest):
         line = [self.node.weir, "sql", "load", *words, "--yes", "--data-dir", self.node.work / "data"]
         subprocess.run(line, check=True, capture_output=True, env=self.node.environment, timeout=WAIT_SECONDS)
 
+    def stored_objects(self):
+        (file,) = (self.node.work / "data").rglob("objects")
+        return file.read_text(errors="replace")
+
     def readable_topics(self, user):
         topics = [line.split()[0] for line in self.node.command("topic", "list").splitlines()[1:]]
         readable = []
@@ -271,8 +275,11 @@ class ObjectPrivilegeTest(SecuredTest):
         admin("REVOKE SELECT ON orders FROM finance", "INSERT INTO orders VALUES (2, 200)")
         self.eventually(lambda: admin("SHOW CREATE ALERT billing.large")[0].startswith("-- paused"))
         admin("INSERT INTO orders SELECT i, 0 FROM generate_series(4, 300000) i", "DELETE FROM orders WHERE id = 2")
-        admin("INSERT INTO orders VALUES (3, 300)", "GRANT SELECT ON orders TO finance")
+        admin("INSERT INTO orders VALUES (3, 300)", "ALTER ALERT billing.large PAUSE", "GRANT SELECT ON orders TO finance")
+        self.node.restart()
+        admin("ALTER ALERT billing.large RESUME")
         self.eventually(lambda: admin("SELECT data->>'id' FROM weir.firings"), ["3"])
+        self.eventually(lambda: "was_unauthorized" in self.stored_objects(), False)
 
     def test_a_waiting_sink_does_not_keep_an_earlier_definition(self):
         """Fails if a sink goes on receiving what an edit has removed from a view or a source that its owner may read."""
@@ -363,7 +370,7 @@ class ObjectPrivilegeTest(SecuredTest):
         admin("GRANT SELECT ON shown TO bob")
         self.node.command("acl", "allow", "bob", "read", "topic", "derived")
         self.node.restart()
-        self.eventually(lambda: [self.query_as(user, "SELECT * FROM shown") for user in ("alice", "carol")], [["Lyon"]] * 2)
+        self.eventually(lambda: admin("SELECT * FROM shown"), ["Lyon"])
         for name in ("shown", "derived"):
             self.assert_rejected("rows of a previous definition", "bob", f"SELECT * FROM {name}")
         admin("ALTER MATERIALIZED VIEW shown RESUME")
@@ -378,6 +385,32 @@ class ObjectPrivilegeTest(SecuredTest):
         admin(view.format("left(card, 1)"), "INSERT INTO cards VALUES (2, 'secret')")
         self.assertEqual(self.query_as("bob", "SELECT card FROM shown WHERE id = 1"), ["c"])
         self.eventually(lambda: self.query_as("bob", "SELECT card FROM shown WHERE id = 2"), ["s"])
+
+    def test_a_mask_applies_to_a_paused_view(self):
+        admin = self.node.query
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT id, max({}) AS card FROM cards GROUP BY id"
+        admin("CREATE TABLE cards (id int, card text)", "INSERT INTO cards SELECT 1, 'c' || n FROM generate_series(1, 300000) n")
+        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT SELECT ON shown TO finance")
+        self.query_as("alice", "CREATE SINK billing.copy FROM shown")
+        copied = 'SELECT DISTINCT card FROM topics."billing.copy" WHERE id = 2'
+        self.eventually(lambda: admin('SELECT count(*) FROM topics."billing.copy"'), ["1"])
+        admin("ALTER MATERIALIZED VIEW shown PAUSE", view.format("left(card, 1)"), "INSERT INTO cards VALUES (2, 'secret')")
+        self.assert_rejected("rows of a previous definition", "alice", "SELECT * FROM shown")
+        admin("ALTER MATERIALIZED VIEW shown RESUME")
+        self.eventually(lambda: admin(copied), ["s"])
+
+    def test_a_view_whose_mask_has_stopped_is_closed(self):
+        admin = self.node.query
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT id, max({}) AS card FROM cards GROUP BY id"
+        admin("CREATE TABLE cards (id int, card text)", "INSERT INTO cards SELECT 1, 'c' || n FROM generate_series(1, 30000) n")
+        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT SELECT ON shown TO bob")
+        self.assert_rejected("a view has stopped", None, view.format("left(repeat(card, 100000), 1)"))
+        self.eventually(
+            lambda: self.assert_rejected("rows of a previous definition", "bob", "SELECT * FROM shown") or True,
+            ignoring=AssertionError,
+        )
+        admin(view.format("left(card, 1)"))
+        self.eventually(lambda: self.query_as("bob", "SELECT card FROM shown"), ["c"], ignoring=Failure)
 
     def test_counts_and_records_show_no_earlier_row(self):
         self.node.create_topic("changes")

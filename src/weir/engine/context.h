@@ -23,7 +23,6 @@ namespace weir::engine {
 struct OwnerCheck {
   std::optional<uint64_t> version;  // of the authorizer; empty before the first check, or if it has none
   std::set<std::string, std::less<>> unauthorized;
-  std::set<std::string, std::less<>> interrupted;  // these were unauthorized, and have not caught up since
 };
 
 struct EngineContext {

@@ -132,6 +132,9 @@ void record_earlier_readers(const Acls& acls, bool is_open, const Objects& befor
     entry.earlier_readers = readers_of(acls, before, entry.name);
     if (is_open && entry.earlier_readers->empty()) entry.earlier_readers->emplace_back("User:*");
   }
+  for (const ObjectEntry& entry : next.file.objects) {
+    if (entry.previous && entry.pause) close_previous_definition(next, entry.name);
+  }
 }
 
 }  // namespace weir::engine

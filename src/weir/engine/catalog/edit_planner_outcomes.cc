@@ -21,6 +21,7 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.resume = old.resume;
   entry.resent_us = std::max(entry.resent_us, old.resent_us);
   entry.has_lost_state = old.has_lost_state;
+  entry.was_unauthorized = old.was_unauthorized;
   entry.history = old.history;
   entry.message_tag = old.message_tag;
   entry.is_continued = old.is_continued;

@@ -9,7 +9,7 @@
 namespace weir::engine {
 
 // --- access_json.cc ---
-// The stored form of ObjectEntry::identity and earlier_readers.
+// The stored form of ObjectEntry::identity, earlier_readers and was_unauthorized.
 
 void write_access_fields(const ObjectEntry& entry, codec::JsonWriter& json);
 void parse_access_fields(const codec::JsonValue& object, ObjectEntry& entry);

@@ -1,5 +1,8 @@
 #include "weir/engine/catalog/object_identity.h"
 
+#include <algorithm>
+#include <vector>
+
 #include <fmt/format.h>
 
 #include "weir/auth/object_privileges.h"
@@ -50,6 +53,30 @@ bool serves_replaced_rows(const Objects& objects, const std::string& view) {
     found = found || (entry != nullptr && entry->previous);
   });
   return found;
+}
+
+bool may_read_served_rows(const ObjectEntry& view, const auth::Principal& principal) {
+  return !view.earlier_readers || std::ranges::any_of(*view.earlier_readers, [&](const std::string& reader) {
+    const auth::Principal earlier = auth::Principal::parse(reader);
+    if (earlier.type == auth::kGroup) return std::ranges::contains(principal.groups, earlier.name);
+    return reader == "User:*" || reader == principal.text();
+  });
+}
+
+bool has_other_earlier_readers(const ObjectEntry& view, const std::string& principal) {
+  return view.earlier_readers &&
+         std::ranges::any_of(*view.earlier_readers, [&](const std::string& reader) { return reader != principal; });
+}
+
+void close_previous_definition(Objects& objects, const std::string& view) {
+  const std::string owner = objects.entry(view)->owner;
+  std::vector<std::string> names = objects.catalog.dependents(view);
+  names.push_back(view);
+  for (const std::string& name : names) {
+    ObjectEntry* const entry = objects.entry(name);
+    if (entry != nullptr && entry->earlier_readers)
+      std::erase_if(*entry->earlier_readers, [&](const std::string& reader) { return reader != owner; });
+  }
 }
 
 }  // namespace weir::engine

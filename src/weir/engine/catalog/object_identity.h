@@ -22,5 +22,11 @@ void assign_identities(const Objects& before, const Names& defined, const EditRe
 
 // Whether the view, or one from which it is computed, still serves the rows of a replaced definition.
 bool serves_replaced_rows(const Objects& objects, const std::string& view);
+// Apply ObjectEntry::earlier_readers. Administrators may read the rows in any case.
+bool may_read_served_rows(const ObjectEntry& view, const auth::Principal& principal);
+bool has_other_earlier_readers(const ObjectEntry& view, const std::string& principal);
+// For a view whose new definition is not catching up. Its previous one would show records that are written after the edit, so
+// only its owner remains an earlier reader, also of the views that read it.
+void close_previous_definition(Objects& objects, const std::string& view);
 
 }  // namespace weir::engine

@@ -108,7 +108,6 @@ void ObjectStore::set_unauthorized(Unauthorized unauthorized) {
   }
   unauthorized_ = std::move(unauthorized);
   context_.owner_check.unauthorized = {std::from_range, unauthorized_ | std::views::keys};
-  context_.owner_check.interrupted.insert_range(unauthorized_ | std::views::keys);
 }
 
 void ObjectStore::replace(Objects next) {

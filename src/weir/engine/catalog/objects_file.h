@@ -143,6 +143,7 @@ struct ObjectEntry {
   std::string identity = {};                 // names it in ACLs, and is never reused; if empty, `name` does
   // Set while a view serves rows that an edit is about to replace: the principals that could read it before the edit.
   std::optional<std::vector<std::string>> earlier_readers = {};
+  bool was_unauthorized = false;  // its owner has lacked a permission, and it has not caught up since
 
   const std::string& identity_or_name() const { return identity.empty() ? name : identity; }
   // The job that serves reads.

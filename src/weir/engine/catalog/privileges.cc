@@ -187,23 +187,18 @@ Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<R
 
 // Whoever has granted the permission since the edit means the new definition.
 Task<Result<void>> Privileges::check_earlier_readers(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required) {
-  const auto is_caller = [&](const std::string& reader) {
-    const auth::Principal principal = auth::Principal::parse(reader);
-    if (principal.type == auth::kGroup) return std::ranges::contains(caller->principal.groups, principal.name);
-    return reader == "User:*" || reader == caller->principal.text();
-  };
   const auto view = std::ranges::find_if(*required, [&](const RequiredPrivilege& one) {
     const ObjectEntry* const entry = one.permission == auth::Permission::kRead ? store_.objects().entry(one.object) : nullptr;
-    return entry != nullptr && entry->earlier_readers && std::ranges::none_of(*entry->earlier_readers, is_caller);
+    return entry != nullptr && !may_read_served_rows(*entry, caller->principal);
   });
   if (view == required->end()) co_return Result<void>();
   const bool is_administrator = co_await context_.options.authorizer->may_alter_cluster(*caller);
   if (is_administrator) co_return Result<void>();
-  co_return fail(
-      query_error(SqlState::kObjectNotInPrerequisiteState,
-                  fmt::format("view \"{}\" still has the rows of a previous definition, which {} was not allowed to read",
-                              view->name, caller->principal.text()),
-                  "Try again when the new definition has caught up. A paused view must be resumed first."));
+  co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                             fmt::format("view \"{}\" still has the rows of a previous definition, which {} may not read",
+                                         view->name, caller->principal.text()),
+                             "Try again when the new definition has caught up. If it is paused or has stopped, its owner must "
+                             "resume, correct or revert it."));
 }
 
 Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
@@ -332,6 +327,8 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
     if (entry.job != 0 || objects->catalog.find(entry.name)->source_connector != nullptr)
       add_requirements(*objects, entry, entry.name, done, requirements);
   }
+  const bool has_replaced_rows =
+      std::ranges::any_of(objects->file.objects, [](const ObjectEntry& entry) { return entry.earlier_readers.has_value(); });
   const auto pause = [&](const std::string& id, std::string_view why) {
     found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));
   };
@@ -340,6 +337,8 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
     const std::optional<Uuid> current_id = co_await context_.options.authorizer->user_id(caller.principal);
     const bool user_exists = is_same_user(owned.first->user, current_id);
     const std::vector<bool> may = co_await are_allowed(&caller, &owned.required, objects);
+    bool is_administrator = false;
+    if (has_replaced_rows) is_administrator = co_await context_.options.authorizer->may_alter_cluster(caller);
     for (size_t i = 0; i < may.size(); ++i) {
       if (!user_exists && caller.principal.type == auth::kRole) {
         pause(owned.uses[i].object,
@@ -361,6 +360,9 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
         RequiredPrivilege missing = owned.required[i];
         missing.via_object.clear();
         pause(owned.uses[i].object, permission_denied(caller, missing).message());
+      } else if (const ObjectEntry* const view = objects->entry(owned.required[i].object);
+                 view != nullptr && !is_administrator && !may_read_served_rows(*view, caller.principal)) {
+        pause(owned.uses[i].object, "it continues when the new definition of a view that it reads has caught up");
       }
     }
   }

@@ -46,14 +46,21 @@ Task<Result<void>> Deployment::set_unauthorized(Unauthorized unauthorized) {
     return a.first == b.first && a.second.message() == b.second.message();
   };
   const bool is_isolated = std::exchange(isolated_revision_, revision()) == revision() || unauthorized.empty();
-  if (is_isolated && std::ranges::equal(unauthorized, store_.unauthorized(), is_same)) co_return Result<void>();
+  const auto is_unmarked = [this](const ObjectEntry& entry) {
+    return entry.job != 0 && !entry.was_unauthorized && store_.unauthorized().contains(entry.name);
+  };
+  const bool is_stored = is_isolated && (unauthorized.empty() || std::ranges::none_of(objects().file.objects, is_unmarked));
+  if (is_stored && std::ranges::equal(unauthorized, store_.unauthorized(), is_same)) co_return Result<void>();
   store_.set_unauthorized(std::move(unauthorized));
   Objects next = with_unauthorized_isolated();
-  Result<void> split;
-  const bool needs_split = next.file.next_job != objects().file.next_job;
-  if (needs_split) split = co_await commit(std::move(next));
-  if (!needs_split || !split) co_await reconcile();
-  co_return split || split.error().code() == ErrorCode::kConcurrentTransactions ? Result<void>() : split;
+  bool has_changes = next.file.next_job != objects().file.next_job;
+  for (ObjectEntry& entry : next.file.objects) {
+    if (is_unmarked(entry)) has_changes = entry.was_unauthorized = true;
+  }
+  Result<void> stored;
+  if (has_changes) stored = co_await commit(std::move(next));
+  if (!has_changes || !stored) co_await reconcile();
+  co_return stored || stored.error().code() == ErrorCode::kConcurrentTransactions ? Result<void>() : stored;
 }
 
 }  // namespace weir::engine

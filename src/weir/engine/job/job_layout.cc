@@ -182,6 +182,7 @@ void add_member(JobSpec& spec, const JobMember& member) {
   if (!member.is_previous) add_first_offsets(member.entry->history, spec.history);
   if (!member.is_previous) spec.history.table_ends.append_range(member.entry->history.table_ends);
   spec.has_owner = spec.has_owner || !member.entry->owner.empty();
+  spec.was_unauthorized = spec.was_unauthorized || member.entry->was_unauthorized;
   if (member.is_paused()) {
     const Pause& pause = *member.entry->pause;
     spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});

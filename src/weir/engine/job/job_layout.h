@@ -30,9 +30,10 @@ struct JobSpec {
   std::vector<streams::ViewLayout> inputs;  // views of other jobs
   PauseReasons paused;                      // empty if the job runs
   streams::ResumeRequests resumes = {};
-  Names lost_states = {};     // the dataflows with ObjectEntry::has_lost_state
-  StateHistory history = {};  // where the dataflows began to read, and the earliest time at which one was built
-  bool has_owner = false;     // a dataflow runs with the permissions of a user or a role
+  Names lost_states = {};         // the dataflows with ObjectEntry::has_lost_state
+  StateHistory history = {};      // where the dataflows began to read, and the earliest time at which one was built
+  bool has_owner = false;         // a dataflow runs with the permissions of a user or a role
+  bool was_unauthorized = false;  // see ObjectEntry
 };
 
 // The offsets at which the job must begin in the partitions that it has not read yet. Empty if a recovery has changed them.

@@ -87,10 +87,13 @@ std::optional<Objects> JobSupervisor::next_objects() {
       isolate_failure(id, *job, changed());
   }
   for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (!entry.previous && !entry.pause && !entry.earlier_readers) continue;
+    if (!entry.previous && !entry.pause && !entry.earlier_readers && !entry.was_unauthorized) continue;
     if (!jobs_.jobs().contains(entry.job)) continue;  // another node supervises it
     if (entry.earlier_readers && !serves_replaced_rows(store_.objects(), entry.name))
       changed().entry(entry.name)->earlier_readers.reset();
+    if (entry.previous && has_other_earlier_readers(entry, entry.owner) && is_replacement_stuck(entry))
+      close_previous_definition(changed(), entry.name);
+    if (entry.was_unauthorized && has_stored_backlog(entry)) changed().entry(entry.name)->was_unauthorized = false;
     if (entry.previous && is_replacement_ready(entry.job)) changed().entry(entry.name)->previous.reset();
     if (can_resume(entry)) {
       context_.env.log.info("{} \"{}\" resumed: {}", name_of(entry.kind), entry.name,
@@ -210,6 +213,24 @@ uint64_t JobSupervisor::bytes_to_resume(const ObjectEntry& entry) const {
       entry.is_saved() ? jobs_.find(entry.job)->status(entry.name) : deployment_->status(entry.name);
   const uint64_t held = status.state_bytes;  // already counted in the budget
   return wanted - std::min(wanted, held);
+}
+
+bool JobSupervisor::is_replacement_stuck(const ObjectEntry& entry) const {
+  const RunningJob& job = *jobs_.find(entry.job);
+  return entry.pause || (job.is_open() && !job.needs_reopen() && job.stop_reason(entry.name));
+}
+
+// Whether the object runs again, and would not read its backlog a second time after a crash.
+bool JobSupervisor::has_stored_backlog(const ObjectEntry& entry) {
+  const RunningJob& job = *jobs_.find(entry.job);
+  if (store_.unauthorized().contains(entry.name) || !job.is_open() || job.is_paused() || !job.has_caught_up(entry.name)) {
+    backlog_epochs_.erase(entry.name);
+    return false;
+  }
+  const uint64_t epoch = backlog_epochs_.try_emplace(entry.name, job.status().frontier.epoch).first->second;
+  streams::DurableEpochTracker& tracker = *job.job().durable_epoch_tracker();
+  tracker.request(epoch);
+  return tracker.durable_epoch() >= epoch && backlog_epochs_.erase(entry.name) > 0;
 }
 
 // The views of one job replace their previous versions together, so that they are consistent at every read.

@@ -41,6 +41,8 @@ class JobSupervisor {
   bool can_resume(const ObjectEntry& entry) const;
   bool fits_without_saved_versions(const ObjectEntry& entry) const;
   uint64_t bytes_to_resume(const ObjectEntry& entry) const;
+  bool is_replacement_stuck(const ObjectEntry& entry) const;
+  bool has_stored_backlog(const ObjectEntry& entry);
   bool is_replacement_ready(uint64_t id);
 
   EngineContext& context_;
@@ -51,6 +53,7 @@ class JobSupervisor {
   std::map<std::string, Postponement, std::less<>> resumptions_;  // the backoff of each object that a memory limit stopped
   std::map<uint64_t, Postponement> reopenings_;                   // the backoff of each job that a full disk keeps from opening
   std::map<uint64_t, uint64_t> caught_up_epochs_;                 // of the jobs whose replacements wait to become durable
+  std::map<std::string, uint64_t> backlog_epochs_;                // in which an object that was unauthorized has caught up
   MonoTime retry_at_;                                             // when to retry a change that could not be stored
 };
 

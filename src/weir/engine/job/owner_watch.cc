@@ -1,5 +1,6 @@
 #include "weir/engine/job/owner_watch.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -30,7 +31,8 @@ Task<void> OwnerWatch::check_after_acl_change() {
 }
 
 Task<void> OwnerWatch::check_after_edit(const Objects* objects) {
-  if (waiting_outputs(*objects).empty()) co_return;
+  const auto has_earlier_readers = [](const ObjectEntry& entry) { return entry.earlier_readers.has_value(); };
+  if (waiting_outputs(*objects).empty() && std::ranges::none_of(objects->file.objects, has_earlier_readers)) co_return;
   next_check_ = {};
   co_await check();
 }

@@ -150,12 +150,9 @@ void RunningJob::follow_recoveries() {
 // An owner is not entitled to the rows that were replaced before the job was built, or while a permission was missing.
 void RunningJob::omit_superseded_records() {
   if (context_.options.authorizer == nullptr) return;
-  const bool was_interrupted = std::ranges::any_of(spec_.dataflows, [&](const DataflowDefinition& dataflow) {
-    return context_.owner_check.interrupted.contains(dataflow.name);
-  });
   for (const std::string& topic : current_row_topics(spec_.dataflows)) {
     const auto built = std::ranges::find(spec_.history.table_ends, topic, &TopicOffsets::topic);
-    if (was_interrupted) {
+    if (spec_.was_unauthorized) {
       job_->omit_superseded_records(topic, {});
     } else if (built != spec_.history.table_ends.end()) {
       const auto offsets = built->offsets | std::views::transform([](int64_t end) { return Offset(end); });
@@ -256,7 +253,6 @@ void RunningJob::update_caught_up() {
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
     if (caught_up_.contains(dataflow.name) || job_->dataflow_status(dataflow.name).is_catching_up) continue;
     caught_up_.insert(dataflow.name);
-    if (is_started_ && !may_lack_permissions()) context_.owner_check.interrupted.erase(dataflow.name);
     if (!report_caught_up(dataflow.name)) incomplete_sinks_.insert(dataflow.name);
   }
   if (caught_up_.size() > before) on_view_ready_();
@@ -309,6 +305,7 @@ void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
 
 void RunningJob::update_options(const JobSpec& wanted) {
   spec_.has_owner = wanted.has_owner;
+  spec_.was_unauthorized = wanted.was_unauthorized;
   late_writers_.set_view_readers(wanted);
   for (const DataflowDefinition& dataflow : wanted.dataflows) {
     if (alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name))
