@@ -403,14 +403,14 @@ class ObjectPrivilegeTest(SecuredTest):
         admin = self.node.query
         view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT id, max({}) AS card FROM cards GROUP BY id"
         admin("CREATE TABLE cards (id int, card text)", "INSERT INTO cards SELECT 1, 'c' || n FROM generate_series(1, 30000) n")
-        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT SELECT ON shown TO bob")
+        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT SELECT ON shown TO finance")
+        self.query_as("alice", "CREATE SINK billing.copy FROM shown")
+        self.eventually(lambda: admin('SELECT count(*) FROM topics."billing.copy"'), ["1"])
         self.assert_rejected("a view has stopped", None, view.format("left(repeat(card, 100000), 1)"))
-        self.eventually(
-            lambda: self.assert_rejected("rows of a previous definition", "bob", "SELECT * FROM shown") or True,
-            ignoring=AssertionError,
-        )
+        admin("INSERT INTO cards VALUES (2, 'secret')")
+        self.assert_rejected("rows of a previous definition", "alice", "SELECT * FROM shown")
         admin(view.format("left(card, 1)"))
-        self.eventually(lambda: self.query_as("bob", "SELECT card FROM shown"), ["c"], ignoring=Failure)
+        self.eventually(lambda: admin('SELECT DISTINCT card FROM topics."billing.copy" WHERE id = 2'), ["s"])
 
     def test_counts_and_records_show_no_earlier_row(self):
         self.node.create_topic("changes")

@@ -6,7 +6,6 @@
 
 #include "weir/alert/firing/redaction.h"
 #include "weir/base/sql_state.h"
-#include "weir/engine/access/replacement_wait.h"
 #include "weir/engine/backtest/query_backtest.h"
 #include "weir/engine/backtest/start_forecast.h"
 #include "weir/engine/connector/connector_report.h"
@@ -22,6 +21,7 @@
 #include "weir/engine/object_status.h"
 #include "weir/engine/query/alert_tester.h"
 #include "weir/engine/query/query_service.h"
+#include "weir/engine/query/replacement_wait.h"
 #include "weir/engine/query/view_reads.h"
 #include "weir/engine/status/alert_periods.h"
 #include "weir/engine/status/mirror_watch.h"
@@ -110,7 +110,8 @@ Task<Result<std::vector<StatementResult>>> Engine::State::execute_ddl(std::strin
   Replacements earlier = shared_replacements(store.objects(), *caller);
   auto results = co_await ddl.execute(std::move(sql), std::move(options), caller);
   if (results && waiting != nullptr)
-    WEIR_CO_CHECK(co_await wait_for_replacements(&context, deployment, std::move(earlier), caller, waiting->stop.token()));
+    WEIR_CO_CHECK(
+        co_await wait_for_replacements(&context, &store, deployment, std::move(earlier), caller, waiting->stop.token()));
   if (results && !results->empty()) co_await forecast_starts(forecast, &alerts, &results->back());
   co_return results;
 }

@@ -194,11 +194,11 @@ Task<Result<void>> Privileges::check_earlier_readers(const auth::Caller* caller,
   if (view == required->end()) co_return Result<void>();
   const bool is_administrator = co_await context_.options.authorizer->may_alter_cluster(*caller);
   if (is_administrator) co_return Result<void>();
-  co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
-                             fmt::format("view \"{}\" still has the rows of a previous definition, which {} may not read",
-                                         view->name, caller->principal.text()),
-                             "Try again when the new definition has caught up. If it is paused or has stopped, its owner must "
-                             "resume, correct or revert it."));
+  co_return fail(
+      query_error(SqlState::kObjectNotInPrerequisiteState,
+                  fmt::format("view \"{}\" still has the rows of a previous definition, which {} may not read", view->name,
+                              caller->principal.text()),
+                  "Try again when the new definition has caught up. If it has stopped, its owner must resume or correct it."));
 }
 
 Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {

@@ -474,11 +474,13 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
 
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
+  const uint64_t version = store_.version();
   co_await selector_.maintain(stopping);
   co_await deployment_->update_hold();
   const bool is_changeable = deployment_->check_changeable().has_value();
   co_await owners_.check();
   if (is_changeable) co_await supervisor_.check();
+  if (store_.version() != version) co_await owners_.check_after_edit(&store_.objects());
   if (is_changeable) offset_groups_.check();
   indexes_.update(deployment_->jobs());
   if (is_changeable) co_await table_retention_.check(stopping);

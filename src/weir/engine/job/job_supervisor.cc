@@ -217,7 +217,7 @@ uint64_t JobSupervisor::bytes_to_resume(const ObjectEntry& entry) const {
 
 bool JobSupervisor::is_replacement_stuck(const ObjectEntry& entry) const {
   const RunningJob& job = *jobs_.find(entry.job);
-  return entry.pause || (job.is_open() && !job.needs_reopen() && job.stop_reason(entry.name));
+  return entry.pause || job.stop_reason(entry.name) || (job.is_open() && job.status(entry.name).failure);
 }
 
 // Whether the object runs again, and would not read its backlog a second time after a crash.

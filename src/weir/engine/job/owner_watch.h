@@ -18,7 +18,7 @@ class OwnerWatch {
   Task<void> check();
   // For a series of statements, which leaves no time for check().
   Task<void> check_after_acl_change();
-  // An edit can leave a frozen version on a definition that its owner may not read.
+  // An edit can leave an object on a definition that its owner may not read.
   Task<void> check_after_edit(const Objects* objects);
 
  private:

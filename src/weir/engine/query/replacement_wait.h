@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "weir/engine/catalog/objects.h"
+#include "weir/engine/catalog/object_store.h"
 #include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/query_control.h"
 
@@ -20,7 +20,7 @@ using Replacements = std::set<std::pair<std::string, uint64_t>>;  // a view, and
 // The running views whose previous definitions serve others than the caller.
 Replacements shared_replacements(const Objects& objects, const auth::Caller& caller);
 // Waits for those that are not among `earlier`. Errors: 55000 if one cannot catch up; 57014.
-Task<Result<void>> wait_for_replacements(EngineContext* context, CurrentReads deployment, Replacements earlier,
-                                         const auth::Caller* caller, runtime::StopToken stop);
+Task<Result<void>> wait_for_replacements(EngineContext* context, ObjectStore* store, CurrentReads deployment,
+                                         Replacements earlier, const auth::Caller* caller, runtime::StopToken stop);
 
 }  // namespace weir::engine
