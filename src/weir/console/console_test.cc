@@ -132,7 +132,7 @@ TEST_F(ConsoleTest, firings) {
 // Property: /api/about reports the usage of the data directory's disk.
 TEST_F(ConsoleTest, reports_disk_usage) {
   node_info.now.directories = {"/"};
-  EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776,"));
+  EXPECT_THAT(get("/api/about").body, HasSubstr("\"disk_used\":0,\"disk_total\":1099511627776}"));
 }
 
 TEST_F(ConsoleTest, reports_the_smtp_server) {

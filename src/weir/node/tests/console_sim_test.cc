@@ -115,10 +115,9 @@ TEST(ConsoleSim, topics_groups_and_records) {
   ASSERT_TRUE(seen.done);
   EXPECT_THAT(seen.errors, ElementsAre());
   ASSERT_EQ(seen.topics.size(), 1u);
-  EXPECT_THAT(seen.topics[0],
-              testing::MatchesRegex("\"clicks\" 2 120 [1-9][0-9]+ 1[0-9]([.][0-9])? 7000 \"local\" null null 7000"));
+  EXPECT_THAT(seen.topics[0], testing::MatchesRegex("\"clicks\" 2 120 [1-9][0-9]+ 1[0-9]([.][0-9])? 7000 \"local\" null null"));
   ASSERT_EQ(seen.groups.size(), 1u);
-  EXPECT_THAT(seen.groups[0], testing::MatchesRegex("\"readers\" \"Empty\" 0 20 3[0-9]{3} \"classic\" 0 3[0-9]{3}"));
+  EXPECT_THAT(seen.groups[0], testing::MatchesRegex("\"readers\" \"Empty\" 0 20 3[0-9]{3} \"classic\" 0"));
   EXPECT_THAT(seen.records, ElementsAre("0:0 v0", "0:49 v98", "1:3 v7"));
   EXPECT_LE(seen.reading, Duration(4s));
 }
