@@ -453,7 +453,7 @@ class OtherUserTest(NodeTest):
         return (done.stdout + done.stderr).strip()
 
     def test_hidden_sink(self):
-        """Property: another user's sink waits without being named, and that user can move only the sink."""
+        """Property: another user's sink is paused without being named, and that user can move only the sink."""
         self.node = node = self.start_node(node_class=AuthenticatingNode)
         (node.work / "password").write_text(PASSWORD)
         node.command("acl", "allow", "bob", "read", "topic", "alice_sums")
@@ -474,8 +474,10 @@ class OtherUserTest(NodeTest):
         self.assertIn("with loss", said)
         self.assertNotIn("bob", said)
         self.assertIn("not authorized to describe", said)
-        insert_and_await(5, 105)
+        self.ask("alice", "INSERT INTO alice_t VALUES (1, 5)")
+        self.assertIn("-- paused", self.ask("bob", "SHOW CREATE SINK bob_out"))  # he may not compute the earlier definition
         for action in ("ACCEPT", "REVERT", "REBUILD", "DISCARD"):
             self.assertIn("permission denied", self.ask("bob", f"ALTER MATERIALIZED VIEW alice_sums {action}"))
         self.assertNotIn("alice_t", self.ask("bob", "ALTER SINK bob_out ACCEPT"))
         insert_and_await(5, 10)
+        self.assertNotIn(105, [json.loads(value)["total"] for _, value in node.sink_records("bob_out") if value])

@@ -120,7 +120,7 @@
     {command}
     {run}
     {close}>
-    <Field label="Schema" hint={schemas.length ? 'All privileges include the topics with its prefix.' : 'Run CREATE SCHEMA first.'}>
+    <Field label="Schema" hint={schemas.length ? 'All privileges include topics with its prefix.' : 'Run CREATE SCHEMA first.'}>
       <select bind:value={schema}>
         {#each schemas as one (one)}<option>{one}</option>{/each}
       </select>
