@@ -185,7 +185,7 @@ Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<R
   co_return fail(permission_denied(*caller, required[static_cast<size_t>(missing - may.begin())]));
 }
 
-// Whoever has granted the permission since the edit means the new definition.
+// A permission that was granted after an edit applies only to the new definition.
 Task<Result<void>> Privileges::check_earlier_readers(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required) {
   const auto view = std::ranges::find_if(*required, [&](const RequiredPrivilege& one) {
     const ObjectEntry* const entry = one.permission == auth::Permission::kRead ? store_.objects().entry(one.object) : nullptr;
