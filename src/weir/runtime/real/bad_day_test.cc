@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <poll.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -12,6 +13,7 @@
 #include <atomic>
 #include <cerrno>
 #include <cstring>
+#include <string>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -45,7 +47,10 @@ struct Failing {
   }
 };
 
-constexpr const char* kTwoFaced = "two-faced.test";  // is at 127.0.0.1 and at 127.0.0.2, in that order
+// Resolves to the requested port of 127.0.0.1, and then repeatedly to `second_port`, so that a stall of the test does not use up the attempts.
+constexpr const char* kTwoFaced = "two-faced.test";
+constexpr int kTwoFacedAddresses = 60;
+std::atomic<uint16_t> second_port;
 
 Failing failing_accept;
 Failing failing_readdir;
@@ -82,8 +87,10 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
   static const auto real = real_call<int (*)(const char*, const char*, const addrinfo*, addrinfo**)>("getaddrinfo");
   if (std::strcmp(host, kTwoFaced) != 0) return real(host, service, hints, list);
   if ((hints->ai_flags & AI_NUMERICHOST) != 0) return EAI_NONAME;
-  const int error = real("127.0.0.1", service, hints, list);
-  return error != 0 ? error : real("127.0.0.2", service, hints, &(*list)->ai_next);
+  for (int i = 0; i < kTwoFacedAddresses; ++i, list = &(*list)->ai_next) {
+    if (const int error = real("127.0.0.1", i == 0 ? service : std::to_string(second_port).c_str(), hints, list)) return error;
+  }
+  return 0;
 }
 
 namespace weir::runtime {
@@ -173,17 +180,20 @@ TEST_F(BadDay, a_silent_address_leaves_time_for_the_next) {
               // A full backlog: the kernel drops what else comes.
               const Result<int> deaf = open_listening_socket(address, false, {.backlog = 0});
               EXPECT_TRUE(deaf) << deaf.error().describe();
-              // The port is chosen on 127.0.0.1, where other processes use many.
               EXPECT_EQ(::getsockname(*deaf, reinterpret_cast<sockaddr*>(&v4), &address.size), 0);
               const uint16_t port = ntohs(v4.sin_port);
-              const Result<std::unique_ptr<Listener>> good = co_await env.network.listen({"127.0.0.2", port});
-              EXPECT_TRUE(good);
+              const Result<std::unique_ptr<Listener>> good = co_await env.network.listen({"127.0.0.1", 0});
+              EXPECT_TRUE(good) << good.error().describe();
+              second_port = (*good)->local().port;
               const Result<std::unique_ptr<Stream>> fills = co_await env.network.connect({"127.0.0.1", port}, Deadline::never());
-              EXPECT_TRUE(fills);
+              EXPECT_TRUE(fills) << fills.error().describe();
+              // connect() can return before the listener has queued the connection.
+              pollfd queued{.fd = *deaf, .events = POLLIN, .revents = 0};
+              EXPECT_EQ(::poll(&queued, 1, -1), 1);
               const Result<std::unique_ptr<Stream>> reached =
-                  co_await env.network.connect({kTwoFaced, port}, Deadline::at(env.executor.now() + 4s));
+                  co_await env.network.connect({kTwoFaced, port}, Deadline::at(env.executor.now() + kTwoFacedAddresses * 1s));
               EXPECT_TRUE(reached) << reached.error().describe();
-              if (reached) EXPECT_EQ((*reached)->peer().host, "127.0.0.2");
+              if (reached) EXPECT_EQ((*reached)->peer().port, second_port.load());
               ::close(*deaf);
               co_return 0;
             }),
