@@ -8,58 +8,8 @@ import unittest
 import urllib.error
 import urllib.request
 
-from compat import identity
-from support.node import NodeTest, temporary_directory
-from support.secure_node import AuthenticatingNode
-from support.server import PSQL
+from secured import SecuredTest
 from support.waiting import WAIT_SECONDS, Failure
-
-
-class SecuredTest(NodeTest):
-    def setUp(self):
-        self.keys = self.enterContext(temporary_directory()) + "/keys.json"
-        identity.make_keys(self.keys)
-        self.node = self.new_node(node_class=AuthenticatingNode)
-        self.node.overrides += [
-            "sasl.enabled.mechanisms=SCRAM-SHA-256,OAUTHBEARER",
-            f"sasl.oauthbearer.jwks.endpoint.url=file:{self.keys}",
-            *identity.EXPECTED_CLAIMS,
-            "weir.oauthbearer.groups.claim=teams",
-        ]
-        self.node.start()
-        (self.node.work / "password").write_text("secret")
-        for user in ("alice", "bob"):
-            self.node.command("user", "add", user, "--password-file", self.node.work / "password")
-        self.eventually(lambda: self.query_as("bob", "SELECT 1"), ["1"])
-        self.node.query(
-            "CREATE TABLE orders (id int PRIMARY KEY, amount int) WITH (topic = 'orders-v1')",
-            "INSERT INTO orders VALUES (1, 10)",
-            "CREATE SCHEMA billing; CREATE ROLE finance; GRANT ALL ON SCHEMA billing TO finance;"
-            'GRANT SELECT ON orders TO finance; GRANT finance TO alice, GROUP "finance-team"',
-        )
-
-    def query_as(self, user, *statements):
-        return self.psql_as(user, *statements).stdout.splitlines()
-
-    def psql_as(self, user, *statements):
-        """carol logs in with a token."""
-        login = f"user={user} password=secret"
-        if user == "carol":
-            login = f"user=token password={identity.make_token(self.keys, user, teams=['finance-team'])}"
-        address = f"host=127.0.0.1 port={self.node.port + 3} dbname=weir {login}"
-        options = [word for statement in statements for word in ("-c", statement)]
-        command = [PSQL, "-XAtq", "-v", "ON_ERROR_STOP=1", address, *options]
-        done = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS)
-        if done.returncode != 0:
-            raise Failure(done.stderr)
-        return done
-
-    def assert_rejected(self, message, user, *statements):
-        with self.assertRaisesRegex(Failure, message):
-            self.query_as(user, *statements) if user else self.node.query(*statements)
-
-    def is_paused(self, view):
-        return self.node.query(f"SHOW CREATE MATERIALIZED VIEW {view}")[0].startswith("-- paused")
 
 
 class RoleTest(SecuredTest):
@@ -71,11 +21,11 @@ class RoleTest(SecuredTest):
         self.assert_rejected("does not exist", "bob", "SELECT * FROM orders")
         self.assert_rejected("alter the cluster", "alice", "GRANT finance TO bob")
         self.query_as("alice", "CREATE TABLE billing.rates (id int PRIMARY KEY)", "INSERT INTO billing.rates VALUES (1)")
-        admin("GRANT UPDATE ON orders TO bob", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
+        admin("GRANT SELECT, UPDATE ON orders TO bob", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
         self.assertEqual(self.query_as("bob", "UPDATE orders SET amount = 11", "SELECT * FROM billing.rates"), ["1"])
         self.assert_rejected("permission denied", "bob", "DROP TABLE billing.rates")
         listed = "SELECT grantee, privilege_type FROM information_schema.role_table_grants WHERE grantee <> 'weir' ORDER BY 1, 2"
-        self.assertEqual(admin(listed), ["bob|INSERT", "bob|SELECT", "finance|SELECT"])
+        self.assertEqual(admin(listed), ["bob|SELECT", "bob|UPDATE", "finance|SELECT"])
         self.assertEqual(self.query_as("alice", listed), ["finance|SELECT"])
 
         admin("CREATE SOURCE raw (id int) WITH (topic = 'orders-v1', format = 'json')", "GRANT SELECT ON raw TO bob")
@@ -208,7 +158,7 @@ class ObjectPrivilegeTest(SecuredTest):
 
     def test_a_privilege_follows_its_object_and_ends_with_it(self):
         admin, view = self.node.query, "CREATE OR REPLACE MATERIALIZED VIEW {} AS SELECT {} FROM customers"
-        admin(view.format("report", "count(*)"), "GRANT SELECT ON report TO bob", "GRANT UPDATE ON customers TO bob")
+        admin(view.format("report", "count(*)"), "GRANT SELECT ON report TO bob", "GRANT SELECT, UPDATE ON customers TO bob")
         admin(
             "ALTER MATERIALIZED VIEW report RENAME TO kept",
             view.format("kept", "max(id)"),

@@ -11,6 +11,7 @@
 
 #include "weir/auth/access_control.h"
 #include "weir/runtime/task.h"
+#include "weir/sql/access_change.h"
 
 namespace weir::engine {
 
@@ -22,7 +23,8 @@ struct RequiredPrivilege {
   bool is_on_cluster = false;  // the permission is on the cluster, and `name` is the system view that requires it
   // The object whose privileges also confer it: `name` itself, or a relation whose topic that is. Empty if only a topic is meant.
   std::string object = {};
-  bool is_for_history = false;  // `name` is the topic of a table whose earlier rows are read
+  bool is_for_history = false;                      // `name` is the topic of a table whose earlier rows are read
+  sql::Privilege change = sql::Privilege::kInsert;  // for kWrite: the privilege of `object` that confers it
   friend bool operator==(const RequiredPrivilege&, const RequiredPrivilege&) = default;
 };
 

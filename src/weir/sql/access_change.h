@@ -1,13 +1,25 @@
 // The statements for roles and privileges, and what queries can know about them. The engine stores both as ACLs.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weir::sql {
 
 enum class Privilege : uint8_t { kAll, kSelect, kInsert, kUpdate, kDelete, kTruncate, kExecute, kUsage, kCreate };
+
+// Those that change the rows of a table.
+inline constexpr std::array kRowPrivileges{Privilege::kInsert, Privilege::kUpdate, Privilege::kDelete, Privilege::kTruncate};
+
+// Its keyword, in lower case.
+constexpr std::string_view name_of(Privilege privilege) {
+  constexpr std::string_view kNames[] = {"all", "select", "insert", "update", "delete", "truncate", "execute", "usage", "create"};
+  return kNames[static_cast<size_t>(privilege)];
+}
 
 struct Grantee {
   enum class Kind : uint8_t { kRoleOrUser, kUser, kGroup, kPublic };
@@ -34,7 +46,7 @@ struct RoleFacts {
   struct Grant {
     std::string grantee;
     std::string object;
-    Privilege privilege = Privilege::kSelect;  // or kInsert
+    Privilege privilege = Privilege::kSelect;  // or one of kRowPrivileges
   };
   std::vector<std::string> all = {};
   std::vector<std::string> own = {};

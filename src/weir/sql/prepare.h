@@ -210,6 +210,7 @@ struct InsertRows {
     kTruncate,  // of an append-only table; there are no rows
   };
   Kind kind = Kind::kInsert;
+  bool is_truncate = false;  // kTruncate, or the kDelete that empties a table with a key
   ObjectPtr table;
   std::vector<std::vector<columnar::Value>> rows;
   std::optional<SelectRows> query = {};

@@ -27,8 +27,12 @@ std::string name_in_acls(const ObjectEntry& entry) { return std::string(sql::wit
 
 Names all_resources(const ObjectsFile& file) {
   Names resources;
-  for (const auto* const entries : {&file.objects, &file.saved})
-    resources.insert_range(*entries | std::views::transform(resource_of));
+  for (const auto* const entries : {&file.objects, &file.saved}) {
+    for (const ObjectEntry& entry : *entries) {
+      resources.insert(resource_of(entry));
+      for (const sql::Privilege change : sql::kRowPrivileges) resources.insert(resource_of(entry, change));
+    }
+  }
   return resources;
 }
 
@@ -86,6 +90,22 @@ Acls ended_privileges(const Acls& acls, const Objects& before, const Objects& ne
   Acls ended;
   for (const std::string& resource : all_resources(before.file)) {
     if (!remaining.contains(resource)) ended.insert_range(acls_on_name(acls, resource));
+  }
+  return ended;
+}
+
+Acls ended_schema_privileges(const Acls& acls, const Objects& before, const Objects& next, const Names& kept) {
+  Acls ended;
+  for (const ObjectEntry& schema : before.file.objects) {
+    if (schema.kind != sql::ObjectKind::kSchema) continue;
+    const ObjectEntry* const now = next.entry(schema.name);
+    if (now != nullptr && now->identity_or_name() == schema.identity_or_name()) continue;
+    for (const AclBinding& mark : acls_on_name(acls, prefix_resource_of(schema.name))) {
+      if (kept.contains(mark.principal)) continue;
+      ended.insert(mark);
+      ended.insert_range(
+          acls | std::views::filter([&](const AclBinding& acl) { return is_on_prefix(acl, schema.name, mark.principal); }));
+    }
   }
   return ended;
 }

@@ -16,6 +16,8 @@ Acls copied_denials(const Acls& acls, const Names& from, const std::string& to);
 Acls following_denials(const Acls& acls, const Objects& before, const Objects& next);
 // The privileges of the objects that the change drops. Those of a saved version remain for REVERT.
 Acls ended_privileges(const Acls& acls, const Objects& before, const Objects& next);
+// The ACLs on the prefixes of dropped schemas that come from GRANT, except those of the principals `kept`.
+Acls ended_schema_privileges(const Acls& acls, const Objects& before, const Objects& next, const Names& kept);
 
 struct Namesake {
   std::string object;

@@ -26,7 +26,7 @@ Task<Result<void>> remove_acls(EngineContext* context, Acls acls);
 // read a new object of its name, or if the users of a schema could use the topic of a relation that leaves it.
 Task<Result<AclChanges>> plan_acl_changes(EngineContext* context, const Objects* before, Objects* next,
                                           const auth::Caller* caller, bool accepts);
-// A failure is only logged, because no later object has the identity of a dropped one.
+// The objects are dropped by then, so a failure is only logged. No later object has the identity of a dropped one.
 Task<void> remove_ended_privileges(EngineContext* context, Acls acls);
 // Call it before a generated topic receives the rows of a table. `names` are those of the table and of its former topic.
 Task<Result<void>> copy_denials(EngineContext* context, Names names, std::string topic);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <ranges>
 #include <span>
 #include <tuple>
@@ -50,8 +51,7 @@ std::string_view acl_code_name(std::span<const std::string_view> names, int8_t c
   return code >= 0 && std::cmp_less(code, names.size()) ? names[static_cast<size_t>(code)] : "";
 }
 
-// ALL is stored as single operations, so that one of them can be revoked. The Read of UPDATE may also be that of SELECT, so
-// REVOKE keeps it.
+// ALL is stored as single operations, so that one of them can be revoked.
 std::set<int8_t> operations_of(const sql::AccessChange& change) {
   std::set<int8_t> operations;
   for (const sql::Privilege privilege : change.privileges) {
@@ -67,8 +67,6 @@ std::set<int8_t> operations_of(const sql::AccessChange& change) {
       case sql::Privilege::kUpdate:
       case sql::Privilege::kDelete:
       case sql::Privilege::kTruncate:
-        if (change.action == AccessAction::kGrant) operations.insert(kAclRead);
-        [[fallthrough]];
       case sql::Privilege::kInsert: operations.insert(kAclWrite); break;
       case sql::Privilege::kUsage: operations.insert(kAclDescribe); break;
       case sql::Privilege::kCreate: operations.insert(kAclCreate); break;
@@ -95,19 +93,26 @@ std::string first_quoted_names(const Names& names) {
   return text;
 }
 
-using EntriesByResource = std::map<std::string, const ObjectEntry*>;
+// What a resource stands for.
+struct Holder {
+  const ObjectEntry* entry = nullptr;         // null unless the ACL is a privilege of an existing object
+  std::optional<sql::Privilege> change = {};  // one of sql::kRowPrivileges
+};
+using EntriesByResource = std::map<std::string, Holder>;
 
 EntriesByResource entries_by_resource(const Objects& objects) {
   EntriesByResource entries;
-  for (const ObjectEntry& entry : objects.file.objects) entries.emplace(resource_of(entry), &entry);
+  for (const ObjectEntry& entry : objects.file.objects) {
+    entries.emplace(resource_of(entry), Holder{&entry});
+    for (const sql::Privilege change : sql::kRowPrivileges) entries.emplace(resource_of(entry, change), Holder{&entry, change});
+  }
   return entries;
 }
 
-// Null unless the ACL is a privilege of an existing object.
-const ObjectEntry* entry_of_acl(const AclBinding& acl, const EntriesByResource& entries) {
+Holder holder_of_acl(const AclBinding& acl, const EntriesByResource& entries) {
   const auto found =
       acl.resource_type == kAclTopic && acl.pattern_type == kAclLiteral ? entries.find(acl.resource) : entries.end();
-  return found == entries.end() ? nullptr : found->second;
+  return found == entries.end() ? Holder() : found->second;
 }
 
 class GrantPlanner {
@@ -214,9 +219,29 @@ class GrantPlanner {
     if (acls_.contains(acl) != grants) (grants ? plan_.added : plan_.removed).insert(std::move(acl));
   }
 
+  // Whether the ACL exists after the statement.
+  bool results_in(const AclBinding& acl) const {
+    return plan_.added.contains(acl) || (acls_.contains(acl) && !plan_.removed.contains(acl));
+  }
+
+  // A row privilege comes with Describe on the object, which makes it visible, and ends allow.everyone.if.no.acl.found for it.
+  void change_privilege(const ObjectEntry& entry, const std::string& principal, int8_t operation) {
+    if (operation != kAclWrite || change_.action == AccessAction::kRevoke)
+      apply(allowing(principal, operation, resource_of(entry)));
+    if (operation != kAclWrite) return;
+    bool keeps_describe = false;
+    for (const sql::Privilege one : sql::kRowPrivileges) {
+      const AclBinding acl = allowing(principal, kAclWrite, resource_of(entry, one));
+      if (std::ranges::contains(change_.privileges, one) || std::ranges::contains(change_.privileges, sql::Privilege::kAll))
+        apply(acl);
+      keeps_describe = keeps_describe || (change_.action == AccessAction::kRevoke && results_in(acl));
+    }
+    if (!keeps_describe) apply(allowing(principal, kAclDescribe, resource_of(entry)));
+  }
+
   void change_object(const ObjectEntry& entry, const std::string& principal) {
     for (const int8_t operation : operations_) {
-      apply(allowing(principal, operation, resource_of(entry)));
+      change_privilege(entry, principal, operation);
       if (change_.action == AccessAction::kRevoke) revoke_acl_on_name(*catalog_.find(entry.name), principal, operation);
     }
   }
@@ -234,10 +259,17 @@ class GrantPlanner {
     const std::string& prefix = schema.name;
     const bool revokes = change_.action == AccessAction::kRevoke;
     const bool is_on_tables = change_.target == AccessTarget::kTablesInSchemas;
+    const AclBinding mark = allowing(principal, kAclDescribe, prefix_resource_of(prefix));
     for (const int8_t operation : operations_) {
-      if (revokes || is_on_tables) apply(allowing(principal, operation, resource_of(schema)));
-      if (revokes || !is_on_tables) apply(allowing(principal, operation, prefix, kAclPrefixed));
+      const AclBinding on_prefix = allowing(principal, operation, prefix, kAclPrefixed);
+      if (is_on_tables || (revokes && operations_.contains(kAclWrite))) change_privilege(schema, principal, operation);
+      if (revokes || !is_on_tables) apply(on_prefix);
+      if (plan_.added.contains(on_prefix)) apply(mark);
     }
+    const auto remains = [&](const AclBinding& acl) {
+      return acl.resource_type == kAclTopic && is_on_prefix(acl, prefix, principal) && results_in(acl);
+    };
+    if (revokes && std::ranges::none_of(acls_, remains)) apply(mark);
     if (revokes && is_on_tables) {
       for (const sql::ObjectPtr& object : catalog_.objects_in(prefix.substr(0, prefix.size() - 1))) {
         if (object->kind != sql::ObjectKind::kFunction) change_object(*objects_.entry(object->name), principal);
@@ -290,19 +322,26 @@ std::vector<SampledRow> role_rows(const Acls& acls) {
 std::vector<SampledRow> grant_rows(const Acls& acls, const Objects& objects) {
   const EntriesByResource entries = entries_by_resource(objects);
   std::vector<std::reference_wrapper<const AclBinding>> grants;
+  Acls implied;
   for (const AclBinding& acl : acls) {
-    if (role_of_acl(acl).empty()) grants.emplace_back(acl);
+    const Holder holder = holder_of_acl(acl, entries);
+    if (holder.change) implied.insert(allowing(acl.principal, kAclDescribe, resource_of(*holder.entry)));
+    if (acl.pattern_type == kAclPrefixed) implied.insert(allowing(acl.principal, kAclDescribe, prefix_resource_of(acl.resource)));
+  }
+  for (const AclBinding& acl : acls) {
+    if (role_of_acl(acl).empty() && !implied.contains(acl)) grants.emplace_back(acl);
   }
   std::ranges::sort(grants, {}, [](const AclBinding& acl) { return std::tie(acl.principal, acl); });
   std::vector<SampledRow> rows;
   for (const AclBinding& acl : grants) {
     const auth::Principal grantee = auth::Principal::parse(acl.principal);
     SampledRow& row = rows.emplace_back().text(ascii_lower(grantee.type)).text(grantee.name);
-    if (const ObjectEntry* const entry = entry_of_acl(acl, entries))
+    const auto [entry, change] = holder_of_acl(acl, entries);
+    if (entry != nullptr)
       row.text(name_of(entry->kind)).text(entry->name).boolean(entry->kind == sql::ObjectKind::kSchema);
     else
       row.text(acl_code_name(kAclResourceNames, acl.resource_type)).text(acl.resource).boolean(acl.pattern_type == kAclPrefixed);
-    row.text(acl_code_name(kAclOperationNames, acl.operation))
+    row.text(change && acl.operation == kAclWrite ? name_of(*change) : acl_code_name(kAclOperationNames, acl.operation))
         .text(acl.permission == kAclAllow ? "allow" : "deny")
         .text(acl.host);
   }
@@ -339,13 +378,17 @@ std::vector<sql::RoleFacts::Grant> relation_grants_of(const Acls& acls, const Ob
   for (const AclBinding& acl : acls) {
     const bool reads = acl.operation == kAclRead;
     if (acl != allowing(acl.principal, reads ? kAclRead : kAclWrite, acl.resource)) continue;
-    const ObjectEntry* const entry = entry_of_acl(acl, entries);
+    const auto [entry, change] = holder_of_acl(acl, entries);
     const sql::ObjectPtr object = objects.catalog.find(entry != nullptr ? entry->name : acl.resource);
     if (object == nullptr) continue;
     const bool needs_topic = entry == nullptr && reaches_topic(*object, acl.operation);
     if (needs_topic && !acls.contains(allowing(acl.principal, acl.operation, object->topic))) continue;
-    const std::string grantee = auth::Principal::parse(acl.principal).name;
-    found.emplace(grantee == "*" ? "PUBLIC" : grantee, object->name, reads ? sql::Privilege::kSelect : sql::Privilege::kInsert);
+    const std::string grantee = acl.principal == "User:*" ? "PUBLIC" : auth::Principal::parse(acl.principal).name;
+    if (reads && !change) found.emplace(grantee, object->name, sql::Privilege::kSelect);
+    for (const sql::Privilege one : sql::kRowPrivileges) {
+      const bool applies = object->kind == sql::ObjectKind::kTable || one == sql::Privilege::kInsert;
+      if (!reads && applies && change.value_or(one) == one) found.emplace(grantee, object->name, one);
+    }
   }
   std::vector<sql::RoleFacts::Grant> grants;
   for (const auto& [grantee, object, privilege] : found) grants.push_back({grantee, object, privilege});

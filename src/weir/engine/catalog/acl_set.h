@@ -36,6 +36,11 @@ inline std::string role_of_acl(const client::AclBinding& acl) {
   return acl == membership_acl(acl.principal, role) ? role : "";
 }
 
+// Whether GRANT ... ON SCHEMA could have stored the ACL.
+inline bool is_on_prefix(const client::AclBinding& acl, const std::string& prefix, const std::string& principal) {
+  return acl == allowing(principal, acl.operation, prefix, kAclPrefixed, acl.resource_type);
+}
+
 inline client::AclFilter filter_for(const client::AclBinding& acl) {
   return {acl.resource_type, acl.resource, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission};
 }

@@ -21,16 +21,28 @@ bool is_of_object(const std::string& name, const sql::Object& object) {
 
 std::string resource_of(const ObjectEntry& entry) { return std::string(auth::kObjectResourcePrefix) + entry.identity_or_name(); }
 
+std::string resource_of(const ObjectEntry& entry, sql::Privilege change) {
+  WEIR_ASSERT(std::ranges::contains(sql::kRowPrivileges, change));
+  return fmt::format("{}/{}", resource_of(entry), name_of(change));
+}
+
+std::string prefix_resource_of(const std::string& prefix) {
+  return fmt::format("{}{}/prefix", auth::kObjectResourcePrefix, prefix);
+}
+
 AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects) {
   AclCheck check{required.permission, std::string(sql::without_parameter_types(required.name)), required.is_on_cluster};
   if (required.object.empty()) return check;
+  const auto add = [&](const ObjectEntry& holder) {
+    check.privileges.push_back(resource_of(holder));
+    if (required.permission == auth::Permission::kWrite) check.privileges.push_back(resource_of(holder, required.change));
+  };
   const ObjectEntry* const entry = objects.entry(required.object);
-  if (entry != nullptr && is_of_object(required.name, *objects.catalog.find(entry->name)))
-    check.privileges.push_back(resource_of(*entry));
+  if (entry != nullptr && is_of_object(required.name, *objects.catalog.find(entry->name))) add(*entry);
   const std::string_view schema = objects.catalog.schema_of(required.object);
   const bool is_alert = entry != nullptr && entry->kind == sql::ObjectKind::kAlert;  // it is no table
   if (!schema.empty() && !is_alert && objects.catalog.schema_of(required.name) == schema)
-    check.privileges.push_back(resource_of(*objects.entry(sql::schema_prefix(schema))));
+    add(*objects.entry(sql::schema_prefix(schema)));
   return check;
 }
 

@@ -12,6 +12,10 @@
 namespace weir::engine {
 
 std::string resource_of(const ObjectEntry& entry);
+// Kafka has only one operation for writes, so each of sql::kRowPrivileges has a resource of its own.
+std::string resource_of(const ObjectEntry& entry, sql::Privilege change);
+// Marks the principals whose ACLs on the prefix of a schema come from GRANT.
+std::string prefix_resource_of(const std::string& prefix);
 
 // The privileges of an object cover its topic. Those of a schema cover its objects, and their topics that have its prefix.
 AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects);

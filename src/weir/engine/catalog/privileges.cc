@@ -60,6 +60,15 @@ void add_requirements(const Objects& objects, const ObjectEntry& entry, const st
   }
 }
 
+// For a user who may not UPDATE the table, and therefore must not replace a row with INSERT.
+sql::ObjectPtr rejecting_existing_keys(const sql::Object& table) {
+  auto constraints = std::make_shared<sql::TableConstraints>(*table.table);
+  constraints->rejects_existing_keys = true;
+  auto changed = std::make_shared<sql::Object>(table);
+  changed->table = std::move(constraints);
+  return changed;
+}
+
 }  // namespace
 
 std::optional<uint64_t> Privileges::version(const auth::Caller& caller) const {
@@ -230,14 +239,18 @@ Task<sql::Catalog> Privileges::with_denials(const auth::Caller* caller, sql::Cat
   std::vector<RequiredPrivilege> required;
   std::vector<sql::ObjectPtr> objects;  // one for each of `required`
   for (const auto& [name, object] : visible.all()) {
-    if (object->kind != sql::ObjectKind::kFunction && object->kind != sql::ObjectKind::kView) continue;
-    std::ranges::move(read_privileges(name, all), std::back_inserter(required));
+    if (object->kind == sql::ObjectKind::kFunction || object->kind == sql::ObjectKind::kView)
+      required.append_range(read_privileges(name, all));
+    if (object->table != nullptr && object->has_key)
+      required.append_range(write_privileges(*all.find(name), sql::Privilege::kUpdate));
     objects.resize(required.size(), object);
   }
   const std::vector<bool> may = co_await are_allowed(caller, &required);
   for (size_t i = 0; i < may.size(); ++i) {
     if (may[i] || visible.find(objects[i]->name)->denial != nullptr) continue;
-    visible.add(sql::with_denial(objects[i], std::make_shared<const Error>(permission_denied(*caller, required[i]))));
+    visible.add(objects[i]->table != nullptr
+                    ? rejecting_existing_keys(*objects[i])
+                    : sql::with_denial(objects[i], std::make_shared<const Error>(permission_denied(*caller, required[i]))));
   }
   co_return visible;
 }

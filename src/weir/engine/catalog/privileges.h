@@ -67,7 +67,8 @@ class Privileges {
   // The names of those that the caller has.
   Task<Names> granted(const auth::Caller* caller, std::vector<RequiredPrivilege> required);
   Task<Result<void>> check_earlier_readers(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required);
-  // Sets Object::denial in `visible`, which is a part of `all`.
+  // Sets Object::denial in `visible`, which is a part of `all`, and protects the rows of the tables that the caller may not
+  // update.
   Task<sql::Catalog> with_denials(const auth::Caller* caller, sql::Catalog visible, sql::Catalog all);
   // Empties the caches that are outdated or too large. Returns the version of the authorizer.
   std::optional<uint64_t> expire_caches();

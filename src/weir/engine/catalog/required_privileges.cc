@@ -5,11 +5,13 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/definitions.h"
 #include "weir/engine/catalog/objects_file.h"
 #include "weir/registry/call.h"
 #include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/conflict_action.h"
 #include "weir/sql/endpoint.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/parser/print.h"
@@ -49,7 +51,8 @@ std::string grant_clause(const RequiredPrivilege& privilege) {
   if (privilege.object != privilege.name) return "";
   const bool is_function = sql::without_parameter_types(privilege.name) != privilege.name;
   if (privilege.permission == Permission::kRead) return (is_function ? "EXECUTE ON FUNCTION " : "SELECT ON ") + privilege.name;
-  return privilege.permission == Permission::kWrite ? "INSERT ON " + privilege.name : "";
+  if (privilege.permission != Permission::kWrite) return "";
+  return fmt::format("{} ON {}", ascii_upper(name_of(privilege.change)), privilege.name);
 }
 
 // The suffix with the statement or the command that grants the privilege. Empty if a name would need quoting in a shell.
@@ -110,6 +113,12 @@ streams::PlanPtr query_plan_of(const sql::Prepared& statement) {
   if (const auto* const subscription = std::get_if<sql::Subscribe>(&statement.what)) return subscription->plan;
   const auto* const rows = std::get_if<sql::InsertRows>(&statement.what);
   return rows != nullptr && rows->query ? rows->query->plan : nullptr;
+}
+
+sql::Privilege privilege_of(const sql::InsertRows& rows) {
+  if (rows.is_truncate) return sql::Privilege::kTruncate;
+  if (rows.kind == sql::InsertRows::Kind::kDelete) return sql::Privilege::kDelete;
+  return rows.kind == sql::InsertRows::Kind::kUpdate ? sql::Privilege::kUpdate : sql::Privilege::kInsert;
 }
 
 // A list of privileges without duplicates.
@@ -201,6 +210,15 @@ class PrivilegeList {
     add_dead_letters(object);
   }
 
+  // For a caller who may be unable to read the definition of `object`, so errors name only that.
+  void add_hidden(std::vector<RequiredPrivilege> privileges, const std::string& object) {
+    for (RequiredPrivilege& one : privileges) {
+      one.via_object = object;
+      one.is_for_history = false;
+      add(std::move(one));
+    }
+  }
+
   // A query gets only the firings that its user may read. A job gets those of all alerts, including future ones.
   void add_stored_firings(const sql::Object& object) {
     const bool has_job =
@@ -240,16 +258,15 @@ class PrivilegeList {
     }
   }
 
-  void write(const sql::Object& table) {
-    add(Permission::kWrite, table.name);
-    add_topic_of(Permission::kWrite, table, table.name);
+  void write(const sql::Object& table, sql::Privilege change) {
+    for (RequiredPrivilege& one : write_privileges(table, change)) add(std::move(one));
   }
 
   void copy(const sql::Object& from, const sql::Object& to) {
     add(Permission::kRead, from.name);
     add_topic_of(Permission::kRead, from, from.name);
-    write(from);
-    write(to);
+    write(from, sql::Privilege::kUpdate);
+    write(to, sql::Privilege::kUpdate);
   }
 
   std::vector<RequiredPrivilege> take() { return std::move(required_); }
@@ -303,7 +320,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       for (const std::string& name : change->absent) required.add(Permission::kAlter, name);
       for (const std::string& name : change->names) {
         required.add(Permission::kAlter, name);
-        if (const sql::ObjectPtr given = all.find(name)) required.add_dependencies(*given);
+        if (const sql::ObjectPtr given = all.find(name)) required.add_hidden(job_privileges(*given, all), name);
       }
     } else if (const auto* const snapshot = std::get_if<sql::SnapshotTable>(&one.what)) {
       required.add(Permission::kAlter, snapshot->source);
@@ -331,8 +348,12 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
       // Uses the full catalog, because the statement's copy may have its topic redacted. A table that was dropped meanwhile is
       // detected by the write.
-      const sql::ObjectPtr table = all.find(rows->table->name);
-      required.write(table == nullptr ? *rows->table : *table);
+      const sql::ObjectPtr stored = all.find(rows->table->name);
+      const sql::Object& table = stored == nullptr ? *rows->table : *stored;
+      required.write(table, privilege_of(*rows));
+      if (rows->is_truncate) continue;  // it reveals nothing about the rows
+      if (rows->on_conflict != nullptr && rows->on_conflict->kind == sql::ConflictAction::Kind::kUpdate)
+        required.write(table, sql::Privilege::kUpdate);
       if (!rows->returning.empty()) required.read({rows->table->name});
     } else if (const auto* const query = std::get_if<sql::SelectRows>(&one.what);
                query != nullptr && query->backtest != nullptr) {
@@ -359,6 +380,14 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
   PrivilegeList required(catalog);
   required.read({std::string(name)});
   return required.take();
+}
+
+std::vector<RequiredPrivilege> write_privileges(const sql::Object& table, sql::Privilege change) {
+  const RequiredPrivilege on_table{.permission = Permission::kWrite, .name = table.name, .object = table.name, .change = change};
+  RequiredPrivilege on_topic = on_table;
+  on_topic.name = table.topic;
+  on_topic.via_object = table.name;
+  return {on_table, on_topic};
 }
 
 std::vector<RequiredPrivilege> record_privileges(const sql::Prepared& query, const sql::Catalog& catalog) {

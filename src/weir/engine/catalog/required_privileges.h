@@ -8,7 +8,7 @@
 // - ALTER ... PAUSE, RESUME, SILENCE and UNSILENCE: ALTER.
 // - TEST ALERT: ALTER; for an unsaved alert, what CREATE ALERT needs.
 // - SELECT, SUBSCRIBE, COPY, EXPLAIN and SHOW STATISTICS: READ on the inputs.
-// - INSERT: WRITE. UPDATE and DELETE read the rows, so they require READ too.
+// - INSERT, UPDATE, DELETE and TRUNCATE: WRITE, by the privilege of that name. UPDATE, DELETE and ON CONFLICT also require READ.
 //
 // A source, a table or a plain view is only a name for a topic or a query, so the privilege is also required on what it names.
 // The privileges of a relation confer that on its topic, but only for its current rows.
@@ -34,6 +34,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
 std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog);
 // The privileges needed to read the rows of the object `name`.
 std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog);
+// The privileges needed to make that change to the rows of a table.
+std::vector<RequiredPrivilege> write_privileges(const sql::Object& table, sql::Privilege change);
 // The privileges needed to list the records from which a query is computed. A change event without a key has the earlier row.
 std::vector<RequiredPrivilege> record_privileges(const sql::Prepared& query, const sql::Catalog& catalog);
 

@@ -425,15 +425,15 @@ Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const a
   const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
   std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
   if (!privileges_.is_restricted(*caller)) co_return;
+  const Names with_inputs = co_await privileges_.with_visible_inputs(caller, known);
   const VisibleObjects visible = co_await privileges_.visible_objects(caller);
   const sql::Catalog& catalog = store_.objects().catalog;
   for (ObjectChange& change : *changes) {
     const sql::ObjectPtr object = catalog.find(change.name);
     if (object == nullptr) continue;
     if (!visible.can_see_definition(*object)) change.target.clear();
-    if (visible.can_see_dependencies(*object, catalog)) continue;
-    change.loss.clear();
-    change.rows_max = -1;
+    if (!visible.can_see_dependencies(*object, catalog)) change.rows_max = -1;
+    if (!with_inputs.contains(change.name)) change.loss.clear();
   }
 }
 

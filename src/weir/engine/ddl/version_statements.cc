@@ -119,6 +119,9 @@ Result<Reversion> plan_reversion(const Objects& objects, const sql::ChangeVersio
       if (!was_edited || holds_records || (now != nullptr && now->sql == object->text) || !stated.insert(name).second) continue;
       reversion.sql += (now == nullptr ? object->text : as_replacement(object->text)) + "\n;\n";
       reversion.origins.push_back(version);
+      const auto saved = std::ranges::find(objects.file.saved, name, &ObjectEntry::name);
+      const ObjectEntry* const input = now != nullptr || saved == objects.file.saved.end() ? now : &*saved;
+      if (name != version->name && input != nullptr) reversion.origins.push_back(input);
     }
   }
   return reversion;

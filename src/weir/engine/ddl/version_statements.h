@@ -13,7 +13,7 @@ namespace weir::engine {
 struct Reversion {
   std::string sql;                          // the earlier statements, each as CREATE OR REPLACE and with its semicolon
   VersionIds versions;                      // the saved versions that they restore
-  std::vector<const ObjectEntry*> origins;  // the frozen versions that they were taken from
+  std::vector<const ObjectEntry*> origins;  // the frozen versions that they were taken from, and the inputs that they define
 };
 
 // Null unless one of the statements is a REVERT.

@@ -11,8 +11,9 @@
 namespace weir::engine {
 namespace {
 
-// The supervisor closes a stopped view, and pauses the objects that read it, in one turn of the DDL lock.
-Task<void> wait_until_closed(EngineContext* context, ObjectStore* store, std::vector<std::string> views,
+// The supervisor closes a stopped view, and pauses the objects that read it, in one turn of the DDL lock. That fails if it cannot
+// write to the catalog.
+Task<bool> wait_until_closed(EngineContext* context, ObjectStore* store, std::vector<std::string> views,
                              runtime::StopToken stop) {
   constexpr Duration kClosingTimeMax = 10s;
   constexpr Duration kClosingCheck = 10ms;
@@ -24,8 +25,9 @@ Task<void> wait_until_closed(EngineContext* context, ObjectStore* store, std::ve
   const MonoTime deadline = executor.now() + kClosingTimeMax;
   while ((std::ranges::any_of(views, is_shared) || store->ddl_lock().available() == 0) && executor.now() < deadline) {
     const auto slept = co_await runtime::sleep_until(executor, executor.now() + kClosingCheck, stop);
-    if (!slept) co_return;
+    if (!slept) break;
   }
+  co_return std::ranges::none_of(views, is_shared);
 }
 
 }  // namespace
@@ -52,12 +54,14 @@ Task<Result<void>> wait_for_replacements(EngineContext* context, ObjectStore* st
   if (refreshed) co_return refreshed;
   if (control.is_stopped())
     co_return fail(SqlState::kQueryCanceled, "the change is stored, and applies to other users when it has caught up");
-  co_await wait_until_closed(context, store, std::move(views), stop);
+  const bool is_closed = co_await wait_until_closed(context, store, std::move(views), stop);
   // The error of the refresh may name a view that the caller cannot see.
-  co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
-                             "the change is stored, but a view has stopped before it caught up with its new definition",
-                             "Other users cannot read that view until you correct it, or run its previous statement again. "
-                             "SELECT from it shows the cause."));
+  co_return fail(query_error(
+      SqlState::kObjectNotInPrerequisiteState,
+      "the change is stored, but a view has stopped before it caught up with its new definition",
+      is_closed ? "Other users cannot read that view until you correct it, or run its previous statement again. "
+                  "SELECT from it shows the cause."
+                : "Other users can still read its previous definition. REVOKE their privileges, and run weir doctor."));
 }
 
 }  // namespace weir::engine

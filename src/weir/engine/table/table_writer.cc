@@ -237,7 +237,7 @@ Result<StatementResult> TableWriter::finish(Write& write, const std::string& tag
                                 : insert.kind == Kind::kCreate ? "SELECT"
                                                                : tag,
                          .text = ""};
-  if (result.tag != "TRUNCATE TABLE") result.tag += fmt::format(" {}", write.stored);
+  if (!insert.is_truncate) result.tag += fmt::format(" {}", write.stored);
   if (insert.returning.empty())
     result.warnings = std::move(write.warnings);
   else

@@ -1,6 +1,7 @@
 // Rows of information_schema, which presents the contents of pg_catalog in the terms of the SQL standard.
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/sql/access_change.h"
 #include "weir/sql/pg_catalog/system_rows.h"
 #include "weir/sql/pg_catalog/view_text.h"
@@ -109,7 +110,9 @@ void fill_privileges(const OidMap& oids, SystemRows& rows) {
     if (relation == nullptr) continue;
     const bool reads = grant.privilege == Privilege::kSelect;
     add_named(*relation, rows).set("grantor", oids.user()).set("grantee", grant.grantee);
-    rows.set("privilege_type", reads ? "SELECT" : "INSERT").set("is_grantable", "NO").set("with_hierarchy", reads ? "YES" : "NO");
+    rows.set("privilege_type", ascii_upper(name_of(grant.privilege)))
+        .set("is_grantable", "NO")
+        .set("with_hierarchy", reads ? "YES" : "NO");
   }
 }
 

@@ -91,8 +91,8 @@ Result<void> bind_conflict_action(const StatementContext& context, const InsertS
     for (ExpressionPtr& column : action.columns) column = with_deferred_errors(column);
   }
   insert.on_conflict = std::make_shared<const ConflictAction>(std::move(action));
-  // The outcome reveals which keys exist.
-  if (std::ranges::count(prepared.reads, table.name) == 0) prepared.reads.push_back(table.name);
+  // As in PostgreSQL, a plain INSERT may reveal that a key exists to a user who cannot read the table.
+  if (statement.on_conflict && std::ranges::count(prepared.reads, table.name) == 0) prepared.reads.push_back(table.name);
   return {};
 }
 

@@ -311,7 +311,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   const columnar::Schema& schema = *table->plan->schema;
   const size_t declared = table->table->required.size();
   if (!table->has_key && statement.is_truncate)
-    return Prepared{"TRUNCATE TABLE", InsertRows{.kind = InsertRows::Kind::kTruncate, .table = table, .rows = {}}};
+    return Prepared{"TRUNCATE TABLE",
+                    InsertRows{.kind = InsertRows::Kind::kTruncate, .is_truncate = true, .table = table, .rows = {}}};
   if (!table->has_key) {
     return text.error_at(statement.table.at, SqlState::kObjectNotInPrerequisiteState,
                          fmt::format("cannot update or delete from table \"{}\" because it has no primary key", table->name),
@@ -329,8 +330,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
                          "delete the row and insert a new one");
   }
   WEIR_TRY(Prepared inner, bind_statement(context, statement.query));
-  InsertRows rows{
-      .kind = statement.is_delete ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate, .table = table, .rows = {}};
+  InsertRows rows{.kind = statement.is_delete ? InsertRows::Kind::kDelete : InsertRows::Kind::kUpdate,
+                  .is_truncate = statement.is_truncate,
+                  .table = table,
+                  .rows = {}};
   rows.query = std::move(std::get<SelectRows>(inner.what));
   const columnar::Schema& found = *rows.query->plan->schema;
   const size_t stored = declared + (table->table->has_row_id ? 1 : 0);

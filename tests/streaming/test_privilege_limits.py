@@ -1,0 +1,125 @@
+"""A privilege allows its own statement and no other, and no error names what it does not reach."""
+
+import itertools
+
+from secured import SecuredTest
+from support.endpoints import Listener
+from support.waiting import Failure
+
+# Each statement, and the privileges that it needs.
+WRITES = {
+    "INSERT INTO {} VALUES (2, 0)": {"INSERT"},
+    "INSERT INTO {} SELECT 3, 0": {"INSERT"},
+    "INSERT INTO {} VALUES (1, 11)": {"INSERT", "UPDATE"},
+    "INSERT INTO {} SELECT 1, 12": {"INSERT", "UPDATE"},
+    "INSERT INTO {} VALUES (4, 0) RETURNING id": {"INSERT", "SELECT"},
+    "INSERT INTO {} VALUES (1, 0) ON CONFLICT DO NOTHING": {"INSERT", "SELECT"},
+    "INSERT INTO {} VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET n = 13": {"INSERT", "UPDATE", "SELECT"},
+    "SELECT * FROM {}": {"SELECT"},
+    "UPDATE {} SET n = 14 WHERE id = 1": {"UPDATE", "SELECT"},
+    "DELETE FROM {} WHERE id = 1": {"DELETE", "SELECT"},
+    "TRUNCATE {}": {"TRUNCATE"},
+}
+PRIVILEGES = ("SELECT", "INSERT", "UPDATE", "DELETE", "TRUNCATE")
+
+
+class RowPrivilegeTest(SecuredTest):
+    def allowed_statements(self, table):
+        self.node.query(f"TRUNCATE {table}", f"INSERT INTO {table} VALUES (1, 10)")
+        allowed = []
+        for statement in WRITES:
+            before = self.node.query(f"SELECT * FROM {table} ORDER BY id")
+            try:
+                self.query_as("bob", statement.format(table))
+                allowed.append(statement)
+            except Failure as failure:
+                self.assertRegex(str(failure), "permission denied|duplicate key")
+                self.assertEqual(self.node.query(f"SELECT * FROM {table} ORDER BY id"), before, statement)
+        return allowed
+
+    def assert_allows(self, table, held):
+        expected = [statement for statement, needed in WRITES.items() if needed <= set(held)]
+        self.assertEqual(self.allowed_statements(table), expected, held)
+
+    def test_each_statement_needs_its_privilege(self):
+        admin = self.node.query
+        admin("CREATE TABLE billing.stock (id int PRIMARY KEY, n int)")
+        for target in ("billing.stock", "ALL TABLES IN SCHEMA billing"):
+            for privilege in PRIVILEGES:
+                admin(f"GRANT {privilege} ON {target} TO bob")
+                self.assert_allows("billing.stock", [privilege])
+                admin(f"GRANT ALL ON {target} TO bob", f"REVOKE {privilege} ON {target} FROM bob")
+                self.assert_allows("billing.stock", [other for other in PRIVILEGES if other != privilege])
+                admin(f"REVOKE ALL ON {target} FROM bob")
+                self.assertEqual(self.query_as("bob", "SHOW GRANTS"), [])
+
+    def test_the_table_disappears_with_the_last_privilege(self):
+        self.node.query("GRANT INSERT, DELETE ON orders TO bob", "REVOKE DELETE ON orders FROM bob")
+        self.assertEqual(self.query_as("bob", "SHOW GRANTS"), ["user|bob|table|orders|f|insert|allow|*"])
+        self.assert_rejected("GRANT DELETE ON orders", "bob", "DELETE FROM orders")
+        self.node.query("REVOKE INSERT ON orders FROM bob")
+        self.assert_rejected("does not exist", "bob", "INSERT INTO orders VALUES (2, 0)")
+
+    def test_copy_replaces_no_row(self):
+        self.node.query("GRANT INSERT ON orders TO bob")
+        file = self.node.work / "rows"
+        file.write_text("2\t20\n1\t0\n")
+        self.assert_rejected("duplicate key", "bob", f"\\copy orders FROM {file}")
+        file.write_text("2\t20\n")
+        self.query_as("bob", f"\\copy orders FROM {file}")
+        self.assertEqual(self.node.query("SELECT * FROM orders ORDER BY id"), ["1|10", "2|20"])
+
+    def test_an_endpoint_replaces_no_row(self):
+        listener = Listener(self.node)
+        self.node.restart()
+        self.node.query("GRANT INSERT ON orders TO finance")
+        self.query_as("alice", "CREATE ENDPOINT billing.add AS INSERT INTO orders VALUES (2, 0)")
+        listener.wait_until_ready()
+        self.assertEqual([listener.call("/billing/add", {}, 1)[0] for _ in range(2)], [200, 409])
+
+    def test_a_grant_ends_the_open_default(self):
+        self.node.overrides.append("allow.everyone.if.no.acl.found=true")
+        self.node.restart()
+        self.node.query("CREATE TABLE stock (id int PRIMARY KEY, n int)")
+        self.assert_allows("stock", PRIVILEGES)
+        self.node.query("GRANT INSERT ON stock TO bob")
+        self.assert_allows("stock", ["INSERT"])
+
+
+class SchemaPrivilegeTest(SecuredTest):
+    def test_a_grant_ends_with_its_schema(self):
+        admin = self.node.query
+        self.node.command("acl", "allow", "bob", "read", "topic", "billing.*")
+        admin("DROP SCHEMA billing CASCADE", "CREATE SCHEMA billing; CREATE TABLE billing.pay (n int)")
+        self.eventually(lambda: self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
+        self.assert_rejected("does not exist", "alice", "SELECT * FROM billing.pay")
+        self.assertEqual(self.query_as("bob", "SELECT count(*) FROM billing.pay"), ["0"])
+
+    def test_a_team_can_recreate_its_schema(self):
+        self.query_as("alice", "DROP SCHEMA billing CASCADE", "CREATE SCHEMA billing", "CREATE TABLE billing.pay (n int)")
+        self.assertEqual(self.query_as("alice", "SELECT count(*) FROM billing.pay"), ["0"])
+        self.node.query("DROP SCHEMA billing CASCADE")
+        self.eventually(lambda: self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
+
+
+class HiddenNameTest(SecuredTest):
+    def test_no_alter_names_a_hidden_input(self):
+        admin = self.node.query
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT id, max({}) AS card FROM hidden_cards GROUP BY id"
+        admin("CREATE TABLE hidden_cards (id int, card text)", "INSERT INTO hidden_cards VALUES (1, '4111')")
+        admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT ALL ON shown TO finance")
+        self.query_as("alice", "CREATE MATERIALIZED VIEW billing.own AS SELECT * FROM shown")
+        self.query_as("alice", "CREATE SINK billing.copy FROM billing.own")
+        self.eventually(lambda: admin('SELECT count(*) FROM topics."billing.copy"'), ["1"])
+        self.node.command("topic", "delete-records", "hidden_cards", "--before", "end")
+        admin(view.format("left(card, 1)"))
+        self.assert_rejected("belong to another user", "alice", "ALTER MATERIALIZED VIEW billing.own REVERT")
+        self.assert_rejected('denied for "shown"', "alice", "ALTER MATERIALIZED VIEW shown OWNER TO CURRENT_USER")
+        objects = ("MATERIALIZED VIEW shown", "MATERIALIZED VIEW billing.own", "SINK billing.copy")
+        actions = ("REVERT", "OWNER TO CURRENT_USER", "PAUSE", "RESUME", "REBUILD", "DISCARD", "ACCEPT")
+        for action, name in itertools.product(actions, objects):
+            try:
+                messages = self.psql_as("alice", f"ALTER {name} {action}").stderr
+            except Failure as failure:
+                messages = str(failure)
+            self.assertNotIn("hidden_cards", messages, f"{name} {action}")
