@@ -180,6 +180,8 @@ class PermissionsTest(NodeTest):
             self.assertNotRegex(output, r"secret|salt\(", statement)
         node.command("acl", "allow", "bob", "read", "topic", "salt")
         node.command("acl", "allow", "bob", "all", "topic", "secret")
+        self.eventually(lambda: "not authorized to replace would call it" in as_bob(create.format(2)))
+        node.query("GRANT SELECT ON t TO bob")
         self.eventually(lambda: as_bob(create.format(2)).splitlines()[0], "CREATE FUNCTION")
         self.assertEqual(as_bob("SELECT salted(rate(0, NULL))"), "9")
         node.query("ALTER FUNCTION salted OWNER TO bob")

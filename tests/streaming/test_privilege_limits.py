@@ -101,6 +101,42 @@ class SchemaPrivilegeTest(SecuredTest):
         self.node.query("DROP SCHEMA billing CASCADE")
         self.eventually(lambda: self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
 
+    def test_a_grant_opens_no_dropped_table(self):
+        admin = self.node.query
+        admin("CREATE TABLE billing.pay (n int)", "INSERT INTO billing.pay VALUES (1)", "DROP TABLE billing.pay")
+        self.assert_rejected('dropped or truncated tables: "billing.pay"', None, "GRANT ALL ON SCHEMA billing TO bob")
+        admin("GRANT ALL ON SCHEMA billing TO finance", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
+        self.assert_rejected("does not exist", "bob", 'SELECT * FROM topics."billing.pay"')
+        admin('GRANT SELECT ON topics."billing.pay" TO bob', "GRANT ALL ON SCHEMA billing TO bob")
+
+
+class FunctionTest(SecuredTest):
+    MASK = "CREATE OR REPLACE FUNCTION billing.mask(x {}) RETURNS text RETURN {}"
+    DENIED = "an object that you are not authorized to replace"
+
+    def setUp(self):
+        super().setUp()
+        self.node.query("CREATE TABLE cards (card varchar)", "INSERT INTO cards VALUES ('4111')")
+        self.query_as("alice", self.MASK.format("text", "left(x, 1)"))
+        self.node.query("CREATE VIEW masking AS SELECT billing.mask(card) AS card FROM cards")
+
+    def test_a_changed_function_unmasks_nothing(self):
+        self.node.query("DROP VIEW masking", "CREATE MATERIALIZED VIEW billing.masked AS SELECT billing.mask(card) FROM cards")
+        for kind in ("text", "bigint"):
+            self.assert_rejected(self.DENIED, "alice", self.MASK.format(kind, "x::text"))
+        self.eventually(lambda: self.query_as("alice", "SELECT * FROM billing.masked"), ["4"])
+        self.node.query("GRANT SELECT ON cards TO alice")
+        self.query_as("alice", self.MASK.format("text", "x"))
+
+    def test_a_recreated_function_unmasks_nothing(self):
+        self.node.query("CREATE MATERIALIZED VIEW masked AS SELECT * FROM masking")
+        self.query_as("alice", "DROP FUNCTION billing.mask FORCE")
+        self.assert_rejected(self.DENIED, "alice", self.MASK.format("text", "x"))
+        self.query_as("alice", self.MASK.format("text", "left(x, 1)"))
+        self.assert_rejected("permission denied", "alice", self.MASK.format("text", "x"))
+        self.node.query("ALTER MATERIALIZED VIEW masked RESUME")
+        self.eventually(lambda: self.node.query("SELECT * FROM masked"), ["4"])
+
 
 class HiddenNameTest(SecuredTest):
     def test_no_alter_names_a_hidden_input(self):

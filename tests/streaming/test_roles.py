@@ -1,6 +1,7 @@
 """The SQL statements for roles and privileges, and the objects that a role owns."""
 
 import base64
+import concurrent.futures
 import contextlib
 import json
 import subprocess
@@ -332,7 +333,11 @@ class ObjectPrivilegeTest(SecuredTest):
         view = "CREATE OR REPLACE MATERIALIZED VIEW shown AS SELECT id, max({}) AS card FROM cards GROUP BY id"
         admin("CREATE TABLE cards (id int, card text)", "INSERT INTO cards SELECT 1, 'c' || n FROM generate_series(1, 300000) n")
         admin(view.format("card"), "REFRESH MATERIALIZED VIEW shown", "GRANT SELECT ON shown TO bob")
-        admin(view.format("left(card, 1)"), "INSERT INTO cards VALUES (2, 'secret')")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            edit = pool.submit(admin, view.format("left(card, 1)"), "INSERT INTO cards VALUES (2, 'secret')")
+            while not edit.done():  # an earlier reader is not interrupted
+                self.assertIn(self.query_as("bob", "SELECT card FROM shown WHERE id = 1"), (["c99999"], ["c"]))
+            edit.result()
         self.assertEqual(self.query_as("bob", "SELECT card FROM shown WHERE id = 1"), ["c"])
         self.eventually(lambda: self.query_as("bob", "SELECT card FROM shown WHERE id = 2"), ["s"])
 
@@ -396,7 +401,7 @@ class ObjectPrivilegeTest(SecuredTest):
         self.query_as("alice", function.format("left(x, 1)"))
         self.node.query("CREATE ENDPOINT initials WITH (access = 'public') AS SELECT billing.initial(city) FROM customers")
         self.query_as("alice", "DROP FUNCTION billing.initial FORCE")
-        self.assert_rejected("an endpoint that you are not authorized to replace", "alice", function.format("x"))
+        self.assert_rejected("an object that you are not authorized to replace", "alice", function.format("x"))
         self.node.query("DROP ENDPOINT initials")
         self.query_as("alice", function.format("x"))
 

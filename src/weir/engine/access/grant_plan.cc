@@ -165,7 +165,7 @@ class GrantPlanner {
   }
 
   // A prefix does not match exactly the topics of a schema's objects.
-  void explain_schema(const std::string& schema, const Names& topics) {
+  Result<void> check_schema(const std::string& schema, const Names& topics) {
     const std::string prefix = sql::schema_prefix(schema);
     Names foreign;
     for (auto topic = topics.lower_bound(prefix); topic != topics.end() && topic->starts_with(prefix); ++topic)
@@ -175,6 +175,7 @@ class GrantPlanner {
       for (const std::string& topic : {object->topic, object->dead_letter_topic, object->late_topic}) foreign.erase(topic);
       if (reaches_topic(*object, kAclRead) && !object->topic.starts_with(prefix)) outside.insert(object->name);
     }
+    WEIR_CHECK(check_former_tables(prefix, foreign));
     if (!foreign.empty() && change_.target == AccessTarget::kSchemas)
       append_warning(plan_.notices, fmt::format("the privileges also cover these topics, which begin with \"{}\": {}", prefix,
                                                 first_quoted_names(foreign)));
@@ -182,6 +183,7 @@ class GrantPlanner {
       append_warning(plan_.notices, fmt::format("these relations need their own GRANT, because their topics do not begin with "
                                                 "\"{}\": {}",
                                                 prefix, first_quoted_names(outside)));
+    return {};
   }
 
   void explain_object(const std::string& name) {
@@ -214,6 +216,22 @@ class GrantPlanner {
   }
 
  private:
+  // `unused` are the topics with that prefix that no object of the schema has.
+  Result<void> check_former_tables(const std::string& prefix, const Names& unused) const {
+    Names opened;
+    for (const AclBinding& acl : plan_.added) {
+      if (acl != allowing(acl.principal, kAclRead, prefix, kAclPrefixed)) continue;
+      for (const TableTopic& note : objects_.file.table_topics) {
+        if (unused.contains(note.name) && !acls_.contains(allowing(acl.principal, kAclRead, note.name))) opened.insert(note.name);
+      }
+    }
+    if (opened.empty()) return {};
+    return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                            fmt::format("the privileges would also open topics with the rows of dropped or truncated tables: {}",
+                                        first_quoted_names(opened)),
+                            "Delete them with weir topic delete, or first run GRANT SELECT ON topics.\"NAME\" for each."));
+  }
+
   void apply(AclBinding acl) {
     const bool grants = change_.action == AccessAction::kGrant;
     if (acls_.contains(acl) != grants) (grants ? plan_.added : plan_.removed).insert(std::move(acl));
@@ -366,7 +384,7 @@ Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std:
     if (change.target == AccessTarget::kObjects)
       planner.explain_object(name);
     else
-      planner.explain_schema(name, topics);
+      WEIR_CHECK(planner.check_schema(name, topics));
   }
   if (change.target == AccessTarget::kObjects && change.action == AccessAction::kGrant) WEIR_CHECK(planner.check_namesakes());
   return planner.take();

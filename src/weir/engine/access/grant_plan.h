@@ -24,7 +24,8 @@ bool has_role(const Acls& acls, const std::string& role);
 // `grantees` are those of `change`, as principals. `topics` are those of the cluster, if the statement grants privileges.
 //
 // Errors: 42704 and 42710 for a role that is missing or exists; 42809 for a grantee of the wrong kind; 55000 if the
-// privileges on a topic would also apply to an object that the statement does not name.
+// privileges on a topic would also apply to an object that the statement does not name, or those on a schema to a dropped table's
+// rows.
 Result<GrantPlan> plan_access_change(const sql::AccessChange& change, const std::vector<auth::Principal>& grantees,
                                      const Acls& acls, const Objects& objects, const Names& topics);
 
