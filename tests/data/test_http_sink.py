@@ -183,6 +183,34 @@ class HttpSink(NodeTest):
         self.insert(4, 4)
         self.expect([1, 2, 3, 4])
 
+    def test_truncate_keeps_undelivered_rows(self):
+        """Fails if TRUNCATE discards rows that a sink has not read, not committed, or could not deliver."""
+        self.node.query("CREATE MATERIALIZED VIEW copied AS SELECT n FROM events")
+        self.node.query(
+            f"CREATE SINK out FROM copied WITH (connector = 'http', url = '{self.target.url}', commit_interval = '1 hour')"
+        )
+        for n in (1, 2):
+            self.node.query(f"INSERT INTO events VALUES ({n})", "TRUNCATE events")
+        self.expect([1, 2])
+        self.target.respond = lambda _: (503, {})
+        with self.assertRaisesRegex(Failure, 'sink "out" may not have delivered'):
+            self.node.query("INSERT INTO events VALUES (3)", "TRUNCATE events")
+        self.target.respond = lambda _: None
+        self.expect([1, 2, 3])
+        with self.assertRaisesRegex(Failure, 'sink "out" may not have delivered'):
+            self.node.query("ALTER SINK out PAUSE", "INSERT INTO events VALUES (4)", "TRUNCATE events")
+        self.node.query("ALTER SINK out RESUME", "TRUNCATE events")
+        self.expect([1, 2, 3, 4])
+
+    def test_another_topic_keeps_undelivered_rows(self):
+        self.target.respond = lambda _: (503, {})
+        self.insert(1, 3)
+        self.create()
+        self.wait_for_status("retrying.*503")
+        self.assertIn("ACCEPT", self.node.psql("CREATE OR REPLACE TABLE events (n int) WITH (topic = 'other')").stderr)
+        self.target.respond = lambda _: None
+        self.expect([1, 2, 3])
+
     def test_dropped_sink_keeps_undelivered_rows(self):
         """Fails if a load replaces a sink that an earlier load has dropped, and with it rows whose records are gone."""
         file = self.node.work / "shop.sql"

@@ -184,7 +184,8 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     WEIR_CO_TRY(const StatementResult result, co_await std::move(running));
     co_return std::vector(1, result);
   }
-  const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl, options.accepts};
+  const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->deployment,
+                           state_->queries, state_->ddl,   options.accepts};
   if (std::ranges::any_of(queries.statements, rebuilds_table)) co_return co_await rebuild_table(parts, queries);
   options.request = queries.request;
   options.uses_session_names = true;

@@ -114,12 +114,18 @@ class LossFinder {
     return changed_lookup(old, next.dataflow);
   }
 
+  // For a sink that has yet to deliver rows which `old` has computed.
+  std::string abandoned_topic(const ComparedDataflow& old, const std::vector<ComparedDataflow>& later) const {
+    for (const streams::SourceDefinition& source : old.dataflow.sources) {
+      if (source.name != context_.copied_table && !is_read_by(later, source.topic))
+        return fmt::format("it no longer reads topic \"{}\"", source.topic);
+    }
+    return "";
+  }
+
   std::string abandoned_history(const ComparedDataflow& old, const std::vector<ComparedDataflow>& later) {
     for (const streams::SourceDefinition& source : old.dataflow.sources) {
-      const auto reads_it = [&](const ComparedDataflow& next) {
-        return std::ranges::count(next.dataflow.sources, source.topic, &streams::SourceDefinition::topic) > 0;
-      };
-      if (source.name == context_.copied_table || source.name == context_.truncated_table || std::ranges::any_of(later, reads_it))
+      if (source.name == context_.copied_table || source.name == context_.truncated_table || is_read_by(later, source.topic))
         continue;
       if (old.history->edited_us != 0 || !lost_records(old, old.dataflow, source).empty())
         return fmt::format("it no longer reads topic \"{}\", from which its results cannot be computed again", source.topic);
@@ -128,6 +134,12 @@ class LossFinder {
   }
 
  private:
+  static bool is_read_by(const std::vector<ComparedDataflow>& dataflows, const std::string& topic) {
+    return std::ranges::any_of(dataflows, [&](const ComparedDataflow& one) {
+      return std::ranges::contains(one.dataflow.sources, topic, &streams::SourceDefinition::topic);
+    });
+  }
+
   static std::string later_start(const ComparedDataflow& old, const ComparedDataflow& next, const std::string& topic) {
     const TopicOffsets now = offsets_of_topic(next.history->first, topic, 0);
     const TopicOffsets first = offsets_of_topic(old.history->first, topic, now.offsets.size());
@@ -273,7 +285,10 @@ std::string find_loss(const LossContext& context, const ObjectEntry& old, const 
     return std::ranges::any_of(all, [&](const ComparedDataflow& other) { return other.dataflow.name == one.dataflow.name; });
   };
   LossFinder finder(context);
+  const bool has_unsent_records =
+      streams::is_append_only(*earlier.front().dataflow.plan()) && context.facts.dataflow(old.name).has_undelivered_rows;
   for (const ComparedDataflow& was : earlier) {
+    if (std::string loss = has_unsent_records ? finder.abandoned_topic(was, later) : ""; !loss.empty()) return loss;
     if (context.lossy.contains(was.dataflow.name)) continue;
     const bool remains = has(later, was);
     for (const ComparedDataflow& next : later) {

@@ -101,6 +101,12 @@ const streams::SinkDefinition* connector_sink_named(const Objects& objects, std:
                                                                  : nullptr;
 }
 
+void request_sink_flush(const DeploymentStatus& deployment, std::string_view name) {
+  const RunningJob* const job = deployment.serving(name);
+  connect::ConnectorSinkWriter* const writer = job == nullptr ? nullptr : job->connector_writer(name);
+  if (writer != nullptr) writer->request_flush();
+}
+
 Task<std::string> flush_sink(EngineContext* context, const RunningJob* job, std::string name, client::Patience patience) {
   runtime::Executor& executor = context->env.executor;
   const auto is_running = [job] {

@@ -23,6 +23,8 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, const Deploymen
 
 // Null unless `name` is a valid sink with a connector.
 const streams::SinkDefinition* connector_sink_named(const Objects& objects, std::string_view name);
+// Makes a sink that runs in this process commit before its interval ends.
+void request_sink_flush(const DeploymentStatus& deployment, std::string_view name);
 // Commits the waiting rows. Returns the warning for DROP if the target does not have them by the deadline, or after an error.
 Task<std::string> flush_sink(EngineContext* context, const RunningJob* job, std::string name, client::Patience patience);
 

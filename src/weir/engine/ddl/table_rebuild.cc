@@ -9,6 +9,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/access/acl_upkeep.h"
+#include "weir/engine/ddl/sink_drain.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statement_rewrite.h"
@@ -96,6 +97,9 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   moved.drop_option(streams::kTableStartOption);
   const std::string definition = sql::as_table_replacement(moved.text());
   const TopicSwitch change{topic, stored};
+  if (!engine->accepts)
+    WEIR_CO_CHECK(co_await drain_sinks(&engine->context, engine->deployment, &engine->privileges, table.name, &queries->caller,
+                                       queries->request->stop.token()));
   WEIR_CO_TRY(StatementResults results, co_await engine->ddl.execute(definition, options, &queries->caller, change));
   results.front().tag = "TRUNCATE TABLE";
   if (keeps_old_topic) {

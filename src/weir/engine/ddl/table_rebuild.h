@@ -13,6 +13,7 @@ struct TableRebuild {
   EngineContext& context;
   const ObjectStore& store;
   Privileges& privileges;
+  CurrentReads deployment;
   QueryService& queries;
   DdlExecutor& ddl;
   bool accepts = false;  // see ExecuteOptions

@@ -1,4 +1,5 @@
-// Waits for views to catch up: for REFRESH MATERIALIZED VIEW, and for the views that CREATE TABLE AS reads.
+// Waits for views to catch up: for REFRESH MATERIALIZED VIEW, for the views that CREATE TABLE AS reads, and for sinks before
+// TRUNCATE.
 //
 // Shard: runs on the engine's shard.
 #pragma once
