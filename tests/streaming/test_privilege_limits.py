@@ -101,10 +101,16 @@ class SchemaPrivilegeTest(SecuredTest):
         self.node.query("DROP SCHEMA billing CASCADE")
         self.eventually(lambda: self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
 
+    def test_a_kept_grant_does_not_open_the_schema_of_another_user(self):
+        self.query_as("alice", "DROP SCHEMA billing CASCADE")
+        self.node.query("CREATE SCHEMA billing", "CREATE TABLE billing.pay (n int)")
+        self.eventually(lambda: self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
+        self.assert_rejected("does not exist", "alice", "SELECT * FROM billing.pay")
+
     def test_a_grant_opens_no_dropped_table(self):
         admin = self.node.query
         admin("CREATE TABLE billing.pay (n int)", "INSERT INTO billing.pay VALUES (1)", "DROP TABLE billing.pay")
-        self.assert_rejected('dropped or truncated tables: "billing.pay"', None, "GRANT ALL ON SCHEMA billing TO bob")
+        self.assert_rejected('truncated or moved tables: "billing.pay"', None, "GRANT ALL ON SCHEMA billing TO bob")
         admin("GRANT ALL ON SCHEMA billing TO finance", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
         self.assert_rejected("does not exist", "bob", 'SELECT * FROM topics."billing.pay"')
         admin('GRANT SELECT ON topics."billing.pay" TO bob', "GRANT ALL ON SCHEMA billing TO bob")
@@ -127,6 +133,12 @@ class FunctionTest(SecuredTest):
         self.eventually(lambda: self.query_as("alice", "SELECT * FROM billing.masked"), ["4"])
         self.node.query("GRANT SELECT ON cards TO alice")
         self.query_as("alice", self.MASK.format("text", "x"))
+
+    def test_a_computed_column_stays_masked(self):
+        self.node.query("CREATE SOURCE raw (card varchar, short AS billing.mask(card)) WITH (topic = 'cards')")
+        self.node.query("CREATE MATERIALIZED VIEW masked AS SELECT short FROM raw")
+        self.query_as("alice", "DROP FUNCTION billing.mask FORCE")
+        self.assert_rejected(self.DENIED, "alice", self.MASK.format("text", "x"))
 
     def test_a_recreated_function_unmasks_nothing(self):
         self.node.query("CREATE MATERIALIZED VIEW masked AS SELECT * FROM masking")

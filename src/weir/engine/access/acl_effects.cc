@@ -94,20 +94,28 @@ Acls ended_privileges(const Acls& acls, const Objects& before, const Objects& ne
   return ended;
 }
 
-Acls ended_schema_privileges(const Acls& acls, const Objects& before, const Objects& next, const Names& kept) {
-  Acls ended;
-  for (const ObjectEntry& schema : before.file.objects) {
-    if (schema.kind != sql::ObjectKind::kSchema) continue;
-    const ObjectEntry* const now = next.entry(schema.name);
-    if (now != nullptr && now->identity_or_name() == schema.identity_or_name()) continue;
-    for (const AclBinding& mark : acls_on_name(acls, prefix_resource_of(schema.name))) {
-      if (kept.contains(mark.principal)) continue;
-      ended.insert(mark);
-      ended.insert_range(
-          acls | std::views::filter([&](const AclBinding& acl) { return is_on_prefix(acl, schema.name, mark.principal); }));
+AclChanges schema_privilege_changes(const Acls& acls, const Objects& before, const Objects& next, const Names& kept) {
+  Names prefixes;
+  for (const Objects* const objects : {&before, &next}) {
+    for (const ObjectEntry& entry : objects->file.objects) {
+      if (entry.kind == sql::ObjectKind::kSchema) prefixes.insert(entry.name);
     }
   }
-  return ended;
+  AclChanges changes;
+  for (const std::string& prefix : prefixes) {
+    const std::string from = prefix_resource_of(prefix, before.entry(prefix));
+    const std::string to = prefix_resource_of(prefix, next.entry(prefix));
+    if (from == to) continue;
+    for (const AclBinding& mark : acls_on_name(acls, from)) {
+      changes.removed.insert(mark);
+      const auto is_granted = [&](const AclBinding& acl) { return is_on_prefix(acl, prefix, mark.principal); };
+      if (kept.contains(mark.principal))
+        changes.added.insert(allowing(mark.principal, kAclDescribe, to));
+      else
+        changes.removed.insert_range(acls | std::views::filter(is_granted));
+    }
+  }
+  return changes;
 }
 
 std::vector<Namesake> readable_namesakes(const Acls& acls, const Objects& before, const Objects& next,

@@ -10,14 +10,19 @@
 
 namespace weir::engine {
 
+struct AclChanges {
+  Acls added = {};    // add them before the change is stored
+  Acls removed = {};  // remove them afterwards
+};
+
 // The denials that the literal name `to` lacks, of those that the names `from` have.
 Acls copied_denials(const Acls& acls, const Names& from, const std::string& to);
 // The denials that must follow an object to its new name, and a table to its generated topic.
 Acls following_denials(const Acls& acls, const Objects& before, const Objects& next);
 // The privileges of the objects that the change drops. Those of a saved version remain for REVERT.
 Acls ended_privileges(const Acls& acls, const Objects& before, const Objects& next);
-// The ACLs on the prefixes of dropped schemas that come from GRANT, except those of the principals `kept`.
-Acls ended_schema_privileges(const Acls& acls, const Objects& before, const Objects& next, const Names& kept);
+// Dropping or creating a schema ends the ACLs on its prefix that come from GRANT, except those of the principals `kept`.
+AclChanges schema_privilege_changes(const Acls& acls, const Objects& before, const Objects& next, const Names& kept);
 
 struct Namesake {
   std::string object;

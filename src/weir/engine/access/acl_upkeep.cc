@@ -76,11 +76,12 @@ Task<Result<AclChanges>> plan_acl_changes(EngineContext* context, const Objects*
   }
   const auth::RoleDirectory roles = co_await context->options.authorizer->roles_of(*caller);
   record_earlier_readers(*acls, roles.allows_without_acl, *before, *next);
-  AclChanges changes{following_denials(*acls, *before, *next), ended_privileges(*acls, *before, *next)};
   // A team that drops its own schema must be able to create it again.
   Names own{caller->principal.text()};
   for (const std::string& role : roles.own) own.insert(role_principal(role).text());
-  changes.removed.merge(ended_schema_privileges(*acls, *before, *next, own));
+  AclChanges changes = schema_privilege_changes(*acls, *before, *next, own);
+  changes.added.merge(following_denials(*acls, *before, *next));
+  changes.removed.merge(ended_privileges(*acls, *before, *next));
   co_return changes;
 }
 

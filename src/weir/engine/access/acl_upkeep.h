@@ -5,17 +5,13 @@
 
 #include <string>
 
+#include "weir/engine/access/acl_effects.h"
 #include "weir/engine/catalog/acl_set.h"
 #include "weir/engine/catalog/objects.h"
 #include "weir/engine/catalog/visible_objects.h"
 #include "weir/engine/context.h"
 
 namespace weir::engine {
-
-struct AclChanges {
-  Acls added = {};    // denials; add them before the change is stored
-  Acls removed = {};  // remove them afterwards
-};
 
 // Errors: kSecurityDisabled if the brokers have no authorizer.
 Task<Result<Acls>> read_acls(EngineContext* context);

@@ -226,10 +226,11 @@ class GrantPlanner {
       }
     }
     if (opened.empty()) return {};
-    return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
-                            fmt::format("the privileges would also open topics with the rows of dropped or truncated tables: {}",
-                                        first_quoted_names(opened)),
-                            "Delete them with weir topic delete, or first run GRANT SELECT ON topics.\"NAME\" for each."));
+    return fail(
+        query_error(SqlState::kObjectNotInPrerequisiteState,
+                    fmt::format("the privileges would also open topics with the rows of dropped, truncated or moved tables: {}",
+                                first_quoted_names(opened)),
+                    "First run GRANT SELECT ON topics.\"NAME\" for each, or delete those that no table uses."));
   }
 
   void apply(AclBinding acl) {
@@ -277,7 +278,7 @@ class GrantPlanner {
     const std::string& prefix = schema.name;
     const bool revokes = change_.action == AccessAction::kRevoke;
     const bool is_on_tables = change_.target == AccessTarget::kTablesInSchemas;
-    const AclBinding mark = allowing(principal, kAclDescribe, prefix_resource_of(prefix));
+    const AclBinding mark = allowing(principal, kAclDescribe, prefix_resource_of(prefix, &schema));
     for (const int8_t operation : operations_) {
       const AclBinding on_prefix = allowing(principal, operation, prefix, kAclPrefixed);
       if (is_on_tables || (revokes && operations_.contains(kAclWrite))) change_privilege(schema, principal, operation);
@@ -344,7 +345,8 @@ std::vector<SampledRow> grant_rows(const Acls& acls, const Objects& objects) {
   for (const AclBinding& acl : acls) {
     const Holder holder = holder_of_acl(acl, entries);
     if (holder.change) implied.insert(allowing(acl.principal, kAclDescribe, resource_of(*holder.entry)));
-    if (acl.pattern_type == kAclPrefixed) implied.insert(allowing(acl.principal, kAclDescribe, prefix_resource_of(acl.resource)));
+    if (acl.pattern_type == kAclPrefixed)
+      implied.insert(allowing(acl.principal, kAclDescribe, prefix_resource_of(acl.resource, objects.entry(acl.resource))));
   }
   for (const AclBinding& acl : acls) {
     if (role_of_acl(acl).empty() && !implied.contains(acl)) grants.emplace_back(acl);

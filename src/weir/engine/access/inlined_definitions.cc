@@ -29,11 +29,23 @@ bool is_overload(std::string_view name, std::string_view function) {
 // The objects that pass their owners' rows to `function`, or to an overload of it, with the privileges to read those rows.
 using Callers = std::map<std::string, std::vector<RequiredPrivilege>>;
 
+// Follows functions, plain views and the computed columns of sources. A materialized view is a caller of its own.
+bool calls(const sql::Object& object, const sql::Catalog& catalog, std::string_view function, Names& seen) {
+  return std::ranges::any_of(object.reads, [&](const std::string& name) {
+    if (is_overload(name, function)) return true;
+    const sql::ObjectPtr read = catalog.find(name);
+    return read != nullptr && read->kind != sql::ObjectKind::kMaterializedView && seen.insert(name).second &&
+           calls(*read, catalog, function, seen);
+  });
+}
+
 void add_caller(const sql::Object& object, const sql::Catalog& catalog, std::string_view function, Callers& callers) {
+  if (Names seen; !calls(object, catalog, function, seen)) return;
   std::vector<RequiredPrivilege> required = job_privileges(object, catalog);
-  std::erase_if(required, [](const RequiredPrivilege& one) { return one.permission != auth::Permission::kRead; });
-  const auto is_function = [&](const RequiredPrivilege& one) { return is_overload(one.object, function); };
-  if (std::erase_if(required, is_function) > 0) callers.emplace(object.name, std::move(required));
+  std::erase_if(required, [&](const RequiredPrivilege& one) {
+    return one.permission != auth::Permission::kRead || is_overload(one.object, function);
+  });
+  callers.emplace(object.name, std::move(required));
 }
 
 // One that DROP ... FORCE has stopped calls the function again when it is rebuilt.

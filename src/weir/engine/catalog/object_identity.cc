@@ -26,8 +26,8 @@ std::string resource_of(const ObjectEntry& entry, sql::Privilege change) {
   return fmt::format("{}/{}", resource_of(entry), name_of(change));
 }
 
-std::string prefix_resource_of(const std::string& prefix) {
-  return fmt::format("{}{}/prefix", auth::kObjectResourcePrefix, prefix);
+std::string prefix_resource_of(const std::string& prefix, const ObjectEntry* schema) {
+  return schema != nullptr ? resource_of(*schema) + "/prefix" : fmt::format("{}{}/dropped", auth::kObjectResourcePrefix, prefix);
 }
 
 AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects) {

@@ -14,8 +14,8 @@ namespace weir::engine {
 std::string resource_of(const ObjectEntry& entry);
 // Kafka has only one operation for writes, so each of sql::kRowPrivileges has a resource of its own.
 std::string resource_of(const ObjectEntry& entry, sql::Privilege change);
-// Marks the principals whose ACLs on the prefix of a schema come from GRANT.
-std::string prefix_resource_of(const std::string& prefix);
+// Marks the principals whose ACLs on the prefix of a schema come from GRANT. `schema` is null while that schema is dropped.
+std::string prefix_resource_of(const std::string& prefix, const ObjectEntry* schema);
 
 // The privileges of an object cover its topic. Those of a schema cover its objects, and their topics that have its prefix.
 AclCheck acl_check_of(const RequiredPrivilege& required, const Objects& objects);
