@@ -1,6 +1,8 @@
 """Sinks with connector = 'http'."""
 
 import base64
+import concurrent.futures
+import itertools
 import re
 import signal
 import threading
@@ -193,14 +195,40 @@ class HttpSink(NodeTest):
             self.node.query(f"INSERT INTO events VALUES ({n})", "TRUNCATE events")
         self.expect([1, 2])
         self.target.respond = lambda _: (503, {})
-        with self.assertRaisesRegex(Failure, 'sink "out" may not have delivered'):
+        with self.assertRaisesRegex(Failure, '"out" may not have delivered'):
             self.node.query("INSERT INTO events VALUES (3)", "TRUNCATE events")
         self.target.respond = lambda _: None
         self.expect([1, 2, 3])
-        with self.assertRaisesRegex(Failure, 'sink "out" may not have delivered'):
+        with self.assertRaisesRegex(Failure, '"out" may not have delivered'):
             self.node.query("ALTER SINK out PAUSE", "INSERT INTO events VALUES (4)", "TRUNCATE events")
         self.node.query("ALTER SINK out RESUME", "TRUNCATE events")
         self.expect([1, 2, 3, 4])
+
+    def test_truncate_beside_inserts(self):
+        """Fails if a sink or an alert misses a row that was acknowledged while TRUNCATE ran."""
+        hooks = self.enterContext(HttpTarget())
+        self.create()
+        self.node.query(f"CREATE ALERT seen AS SELECT n FROM events NOTIFY WEBHOOK (url => '{hooks.url}')")
+        is_over = threading.Event()
+
+        def insert():
+            for first in itertools.count(1, 20):
+                self.node.query(*(f"INSERT INTO events VALUES ({n})" for n in range(first, first + 20)))
+                if is_over.is_set():
+                    return first + 20
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            inserts = pool.submit(insert)
+            try:
+                for _ in range(3):
+                    self.eventually(lambda: self.node.query("SELECT count(*) > 0 FROM events"), ["t"])
+                    self.node.query("TRUNCATE events")
+            finally:
+                is_over.set()
+        last = inserts.result()
+        self.node.query(f"INSERT INTO events VALUES ({last})", "TRUNCATE events")
+        self.expect(range(1, last + 1))
+        self.eventually(lambda: self.node.query("SELECT count(*) FROM weir.deliveries WHERE state = 'sent'"), [str(last)])
 
     def test_another_topic_keeps_undelivered_rows(self):
         self.target.respond = lambda _: (503, {})

@@ -34,4 +34,16 @@ Task<Result<TopicExtent>> read_topic_extent(EngineContext* context, std::string 
   co_return extent;
 }
 
+Task<Result<TopicExtent>> committed_extent(EngineContext* context, std::string topic, runtime::StopToken stop) {
+  constexpr Duration kTransactionEndTimeMax = 5s;
+  constexpr Duration kTransactionEndPollInterval = 20ms;
+  runtime::Executor& executor = context->env.executor;
+  for (const MonoTime deadline = executor.now() + kTransactionEndTimeMax;;) {
+    WEIR_CO_TRY(TopicExtent extent, co_await read_topic_extent(context, topic));
+    WEIR_CO_TRY(const std::vector<int64_t> stable, co_await read_topic_offsets(context, topic, client::kLatest, true));
+    if (std::exchange(extent.ends, stable) == stable || executor.now() >= deadline) co_return extent;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kTransactionEndPollInterval, stop));
+  }
+}
+
 }  // namespace weir::engine

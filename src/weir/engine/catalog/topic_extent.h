@@ -24,5 +24,7 @@ inline constexpr Duration kTopicExtentTimeMax = 10s;
 Task<Result<std::vector<int64_t>>> read_topic_offsets(EngineContext* context, std::string topic, int64_t position,
                                                       bool is_stable = false);
 Task<Result<TopicExtent>> read_topic_extent(EngineContext* context, std::string topic);
+// The records that a query reads now. The marker of a COPY that has just completed may still be on its way.
+Task<Result<TopicExtent>> committed_extent(EngineContext* context, std::string topic, runtime::StopToken stop);
 
 }  // namespace weir::engine

@@ -1,15 +1,17 @@
 #include "weir/engine/ddl/table_rebuild.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/access/acl_upkeep.h"
-#include "weir/engine/ddl/sink_drain.h"
+#include "weir/engine/ddl/output_drain.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statement_rewrite.h"
@@ -96,12 +98,27 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   sql::TableText moved(sql::with_table_topic(table.text, topic));
   moved.drop_option(streams::kTableStartOption);
   const std::string definition = sql::as_table_replacement(moved.text());
-  const TopicSwitch change{topic, stored};
-  if (!engine->accepts)
-    WEIR_CO_CHECK(co_await drain_sinks(&engine->context, engine->deployment, &engine->privileges, table.name, &queries->caller,
-                                       queries->request->stop.token()));
+  TopicSwitch change{topic, stored};
+  std::shared_ptr<const void> lock;
+  std::vector<std::string> outputs = append_only_outputs(engine->store.objects().catalog, name);
+  if (!engine->accepts && !outputs.empty()) {
+    const runtime::StopToken stop = queries->request->stop.token();
+    WEIR_CO_TRY(lock, co_await engine->queries.writer().lock(table.topic, stop));
+    WEIR_CO_TRY(change.drained, co_await committed_extent(&engine->context, table.topic, stop));
+    WEIR_CO_CHECK(co_await drain_outputs(&engine->context, engine->deployment, &engine->privileges, name, std::move(outputs),
+                                         &queries->caller, stop));
+  }
   WEIR_CO_TRY(StatementResults results, co_await engine->ddl.execute(definition, options, &queries->caller, change));
   results.front().tag = "TRUNCATE TABLE";
+  if (change.drained) {
+    const Result<TopicExtent> after = co_await read_topic_extent(&engine->context, table.topic);
+    if (after && after->exists() && after->ends != change.drained->ends)
+      append_warning(
+          results.front().warnings,
+          fmt::format(
+              "topic \"{}\" has received records during TRUNCATE, which sinks and alerts may lack. They begin at offsets {}",
+              table.topic, fmt::join(change.drained->ends, ", ")));
+  }
   if (keeps_old_topic) {
     append_warning(
         results.front().warnings,

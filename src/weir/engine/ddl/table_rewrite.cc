@@ -17,8 +17,6 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kRewriteRequestTimeMax = 30s;
-constexpr Duration kTransactionEndTimeMax = 5s;
-constexpr Duration kTransactionEndPollInterval = 20ms;
 
 // Its records would no longer reach the table.
 Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& catalog) {
@@ -32,17 +30,6 @@ Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& 
         "Drop that first, or convert the rows in a view."));
   }
   return {};
-}
-
-// The records that a query reads now. The marker of a COPY that has just completed may still be on its way.
-Task<Result<TopicExtent>> committed_extent(EngineContext* context, std::string topic, runtime::StopToken stop) {
-  runtime::Executor& executor = context->env.executor;
-  for (const MonoTime deadline = executor.now() + kTransactionEndTimeMax;;) {
-    WEIR_CO_TRY(TopicExtent extent, co_await read_topic_extent(context, topic));
-    WEIR_CO_TRY(const std::vector<int64_t> stable, co_await read_topic_offsets(context, topic, client::kLatest, true));
-    if (std::exchange(extent.ends, stable) == stable || executor.now() >= deadline) co_return extent;
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kTransactionEndPollInterval, stop));
-  }
 }
 
 // The new topic gets the partitions and the record size limit of the old one.

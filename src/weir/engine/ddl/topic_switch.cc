@@ -47,16 +47,17 @@ void TopicSwitch::add_notes(std::vector<TableTopic>& entries) const {
 }
 
 Task<Result<void>> TopicSwitch::check_copy(EngineContext* context) const {
-  if (!keeps_rows) co_return Result<void>();
-  WEIR_ASSERT(replaced != nullptr && rewrite != nullptr && rewrite->copied.has_value());
+  if (!keeps_rows && !drained) co_return Result<void>();
+  WEIR_ASSERT(replaced != nullptr && (drained || (rewrite != nullptr && rewrite->copied.has_value())));
+  const TopicExtent& before = drained ? *drained : *rewrite->copied;
   WEIR_CO_TRY(const TopicExtent now, co_await read_topic_extent(context, replaced->topic));
-  if (now.id != rewrite->copied->id || now.ends != rewrite->copied->ends) {
-    co_return fail(
-        query_error(SqlState::kObjectInUse,
-                    fmt::format("cannot alter table \"{}\", because its topic received records during the copy", replaced->name),
-                    "Stop its writers and end their transactions, then repeat the statement."));
+  if (now.id != before.id || now.ends != before.ends) {
+    co_return fail(query_error(SqlState::kObjectInUse,
+                               fmt::format("cannot {} table \"{}\", because its topic received records during the {}",
+                                           drained ? "truncate" : "alter", replaced->name, drained ? "statement" : "copy"),
+                               "Stop its writers and end their transactions, then repeat the statement."));
   }
-  rewrite->may_be_stored = true;
+  if (keeps_rows) rewrite->may_be_stored = true;
   co_return Result<void>();
 }
 

@@ -26,13 +26,14 @@ struct TopicSwitch {
   Result<void> follow(const std::vector<sql::Prepared>& statements);
   bool awaits_copy() const { return keeps_rows && !rewrite->copied; }
   void add_notes(std::vector<TableTopic>& entries) const;
-  // Errors: 55006 if the old topic has records that were not copied.
+  // Errors: 55006 if the old topic has records that were not copied or drained.
   Task<Result<void>> check_copy(EngineContext* context) const;
 
-  std::string generated = {};       // the result of generate_topic_name() that the statement names, or empty
-  sql::ObjectPtr replaced = {};     // the table from which the statement was derived. It must be unchanged. May be null
-  bool keeps_rows = false;          // the new topic has the rows of `replaced`
-  TableRewrite* rewrite = nullptr;  // set if the text is a single ALTER TABLE
+  std::string generated = {};               // the result of generate_topic_name() that the statement names, or empty
+  sql::ObjectPtr replaced = {};             // the table from which the statement was derived. It must be unchanged. May be null
+  bool keeps_rows = false;                  // the new topic has the rows of `replaced`
+  TableRewrite* rewrite = nullptr;          // set if the text is a single ALTER TABLE
+  std::optional<TopicExtent> drained = {};  // TRUNCATE: the records of the old topic that its sinks and alerts have handled
 };
 
 }  // namespace weir::engine

@@ -89,7 +89,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
   if (dataflow == nullptr) co_return false;
   const client::Patience patience{Deadline::at(executor.now() + kEndOffsetsTimeMax), control->token()};
   const size_t sources = dataflow->sources.size();
-  const bool is_view = dataflow->is_view();  // otherwise it writes dead letters or is a sink, so no row depends on it
+  const bool is_view = dataflow->is_view();  // otherwise it writes dead letters or is an output, so no row depends on it
   WEIR_CO_TRY(const EndOffsets ends, co_await end_offsets_of(&context->cluster, dataflow->sources, patience));
   *failures = {.lacks_topic = failures->lacks_topic || ends.size() < sources};
   const MonoTime lag_is_recent = executor.now() + kReportedLagAge;
@@ -164,7 +164,7 @@ Task<Result<void>> refresh_views(EngineContext* context, CurrentReads deployment
     const auto reader = needed.find(entry->name);
     if (reader == needed.end()) continue;
     if (entry->job != 0) views.emplace_back(*reader);
-    if (entry->kind == sql::ObjectKind::kSink) read_here.erase(entry->name);
+    if (entry->is_output()) read_here.erase(entry->name);
     for (const std::string& read : objects.catalog.find(entry->name)->reads) {
       needed.emplace(read, reader->second);
       if (entry->job == 0 && read_here.contains(entry->name)) read_here.insert(read);

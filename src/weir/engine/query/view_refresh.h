@@ -1,4 +1,4 @@
-// Waits for views to catch up: for REFRESH MATERIALIZED VIEW, for the views that CREATE TABLE AS reads, and for sinks before
+// Waits for views to catch up: for REFRESH MATERIALIZED VIEW, for the views that CREATE TABLE AS reads, and for outputs before
 // TRUNCATE.
 //
 // Shard: runs on the engine's shard.
