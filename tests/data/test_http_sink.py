@@ -230,6 +230,14 @@ class HttpSink(NodeTest):
         self.expect(range(1, last + 1))
         self.eventually(lambda: self.node.query("SELECT count(*) FROM weir.deliveries WHERE state = 'sent'"), [str(last)])
 
+    def test_truncate_waits_for_an_alert_with_a_join(self):
+        self.node.query("CREATE TABLE names (n int PRIMARY KEY, name text)", "INSERT INTO names VALUES (1, 'a'), (2, 'b')")
+        joined = "SELECT n, name FROM events JOIN names USING (n) KEY (n)"
+        self.node.query(f"CREATE ALERT seen AS {joined} NOTIFY WEBHOOK (url => '{self.target.url}')")
+        for n in (1, 2):
+            self.node.query(f"INSERT INTO events VALUES ({n})", "TRUNCATE events")
+        self.eventually(lambda: self.node.query("SELECT count(*) FROM weir.deliveries WHERE state = 'sent'"), ["2"])
+
     def test_another_topic_keeps_undelivered_rows(self):
         self.target.respond = lambda _: (503, {})
         self.insert(1, 3)

@@ -14,17 +14,21 @@
 namespace weir::engine {
 namespace {
 
-constexpr Duration kDrainTimeMax = 10s;
+constexpr Duration kDrainTimeMax = 20s;
+// An alert accepts an event time up to ten seconds ahead, and evaluates a row in the following second.
+constexpr int64_t kEvaluatedWithinUs = 11'000'000;
 constexpr Duration kDrainCheck = 25ms;
 
 enum class Drain : uint8_t { kDone, kRunning, kBlocked };
 
-// The messages of an alert outlive its state, so it only has to evaluate its rows.
-Drain drain_of(const DeploymentStatus& deployment, const std::string& name) {
+// The messages of an alert outlive its state, so it only has to evaluate the rows that it had at `began_us`. Its other inputs may
+// never pause.
+Drain drain_of(const DeploymentStatus& deployment, const std::string& name, int64_t began_us) {
   if (connector_sink_named(deployment.objects(), name) == nullptr) {
     const streams::JobStatus status = deployment.status(name);
     if (status.failure) return Drain::kBlocked;
-    return status.alert.waiting_rows == 0 ? Drain::kDone : Drain::kRunning;
+    return status.alert.waiting_rows == 0 || status.alert.waits_until > began_us + kEvaluatedWithinUs ? Drain::kDone
+                                                                                                      : Drain::kRunning;
   }
   const connect::Status status = connector_status(deployment, name).value_or(connect::Status());
   if (status.lag_records == 0) return Drain::kDone;
@@ -35,24 +39,25 @@ Drain drain_of(const DeploymentStatus& deployment, const std::string& name) {
 // Whether the output has passed on every row that it has read.
 Task<bool> has_delivered(EngineContext* context, CurrentReads deployment, std::string name, runtime::StopToken stop) {
   runtime::Executor& executor = context->env.executor;
+  const int64_t began_us = context->env.clock.wall_ms() * 1000;
   const MonoTime deadline = executor.now() + kDrainTimeMax;
-  while (drain_of(*deployment, name) == Drain::kRunning && executor.now() < deadline) {
+  while (drain_of(*deployment, name, began_us) == Drain::kRunning && executor.now() < deadline) {
     request_sink_flush(*deployment, name);
     const auto slept = co_await runtime::sleep_until(executor, executor.now() + kDrainCheck, stop);
     const ObjectEntry* const entry = deployment->objects().entry(name);
     if (!slept || entry == nullptr) co_return false;
     if (deployment->jobs().find(entry->job) == nullptr) (void)co_await deployment->request_report(entry->job, stop);
   }
-  co_return drain_of(*deployment, name) == Drain::kDone;
+  co_return drain_of(*deployment, name, began_us) == Drain::kDone;
 }
 
 }  // namespace
 
-std::vector<std::string> append_only_outputs(const sql::Catalog& catalog, const std::string& table) {
+std::vector<std::string> outputs_to_drain(const sql::Catalog& catalog, const std::string& table) {
   std::vector<std::string> outputs = catalog.dependents(table);
   std::erase_if(outputs, [&](const std::string& name) {
     const sql::ObjectPtr object = catalog.find(name);
-    return (object->kind != sql::ObjectKind::kSink && object->kind != sql::ObjectKind::kAlert) || !object->is_append_only;
+    return object->kind != sql::ObjectKind::kAlert && (object->kind != sql::ObjectKind::kSink || !object->is_append_only);
   });
   return outputs;
 }

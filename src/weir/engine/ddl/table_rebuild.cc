@@ -100,7 +100,7 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   const std::string definition = sql::as_table_replacement(moved.text());
   TopicSwitch change{topic, stored};
   std::shared_ptr<const void> lock;
-  std::vector<std::string> outputs = append_only_outputs(engine->store.objects().catalog, name);
+  std::vector<std::string> outputs = outputs_to_drain(engine->store.objects().catalog, name);
   if (!engine->accepts && !outputs.empty()) {
     const runtime::StopToken stop = queries->request->stop.token();
     WEIR_CO_TRY(lock, co_await engine->queries.writer().lock(table.topic, stop));
