@@ -107,6 +107,12 @@ class SchemaPrivilegeTest(SecuredTest):
         self.eventually(lambda: self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
         self.assert_rejected("does not exist", "alice", "SELECT * FROM billing.pay")
 
+    def test_a_kept_grant_can_be_revoked(self):
+        self.query_as("alice", "DROP SCHEMA billing CASCADE")
+        self.assert_rejected('schema "biling" does not exist', None, "REVOKE ALL ON SCHEMA biling FROM finance")
+        self.node.query("REVOKE ALL ON SCHEMA billing FROM finance")
+        self.assertEqual(self.query_as("alice", "SHOW GRANTS"), ["role|finance|table|orders|f|read|allow|*"])
+
     def test_a_grant_opens_no_dropped_table(self):
         admin = self.node.query
         admin("CREATE TABLE billing.pay (n int)", "INSERT INTO billing.pay VALUES (1)", "DROP TABLE billing.pay")

@@ -156,11 +156,19 @@ class GrantPlanner {
       return {};
     }
     const ObjectEntry* const entry = objects_.entry(change_.target == AccessTarget::kObjects ? name : sql::schema_prefix(name));
+    if (entry == nullptr && change_.target == AccessTarget::kSchemas) {
+      const std::string prefix = sql::schema_prefix(name);
+      const bool is_kept = acls_.contains(allowing(grantee.text(), kAclDescribe, prefix_resource_of(prefix, nullptr)));
+      if (!is_kept || change_.action != AccessAction::kRevoke)
+        return fail(SqlState::kInvalidSchemaName, fmt::format("schema \"{}\" does not exist", name));
+      change_schema(prefix, nullptr, grantee.text());
+      return {};
+    }
     if (entry == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("\"{}\" no longer exists", name));
     if (change_.target == AccessTarget::kObjects)
       change_object(*entry, grantee.text());
     else
-      change_schema(*entry, grantee.text());
+      change_schema(entry->name, entry, grantee.text());
     return {};
   }
 
@@ -274,14 +282,15 @@ class GrantPlanner {
   }
 
   // The privileges on the schema itself are those on its prefix, which includes topics. REVOKE removes both kinds.
-  void change_schema(const ObjectEntry& schema, const std::string& principal) {
-    const std::string& prefix = schema.name;
+  // `schema` is null if it has been dropped.
+  void change_schema(const std::string& prefix, const ObjectEntry* schema, const std::string& principal) {
     const bool revokes = change_.action == AccessAction::kRevoke;
     const bool is_on_tables = change_.target == AccessTarget::kTablesInSchemas;
-    const AclBinding mark = allowing(principal, kAclDescribe, prefix_resource_of(prefix, &schema));
+    const AclBinding mark = allowing(principal, kAclDescribe, prefix_resource_of(prefix, schema));
     for (const int8_t operation : operations_) {
       const AclBinding on_prefix = allowing(principal, operation, prefix, kAclPrefixed);
-      if (is_on_tables || (revokes && operations_.contains(kAclWrite))) change_privilege(schema, principal, operation);
+      if (schema != nullptr && (is_on_tables || (revokes && operations_.contains(kAclWrite))))
+        change_privilege(*schema, principal, operation);
       if (revokes || !is_on_tables) apply(on_prefix);
       if (plan_.added.contains(on_prefix)) apply(mark);
     }

@@ -57,7 +57,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const AccessSta
   for (const Identifier& name : statement.names) {
     if (change.action == AccessChange::Action::kCreateRole) WEIR_CHECK(check_new_role(context.text, name));
     if (change.target == Target::kSchemas || change.target == Target::kTablesInSchemas) {
-      WEIR_CHECK(check_schema_exists(context, name));
+      // The user who has dropped a schema keeps the privileges on it.
+      if (change.action != AccessChange::Action::kRevoke || change.target != Target::kSchemas)
+        WEIR_CHECK(check_schema_exists(context, name));
       if (name.text == kPublicSchema) {
         return context.text.error_at(name.at, SqlState::kFeatureNotSupported, "the schema public cannot have privileges",
                                      "its names have no prefix; grant privileges on its objects, or create a schema");
