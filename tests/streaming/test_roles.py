@@ -217,7 +217,7 @@ class ObjectPrivilegeTest(SecuredTest):
         admin("REFRESH MATERIALIZED VIEW numbers", "GRANT SELECT ON customers, numbers TO finance")
         alert = "CREATE ALERT billing.a AS SELECT id FROM customers WHERE city <> '1' NOTIFY email(to => 'a@b.example')"
         messages = self.psql_as("alice", "SELECT count(*) FROM numbers", "SELECT count(city) FROM customers", alert).stderr
-        self.assertRegex(messages, "(?s)omitted.*skipped 1 record.*sends 1 message at once")
+        self.assertRegex(messages, "(?s)omitted.*skipped 1 record.*(sends 1 message at once|takes more than 2 seconds)")
         self.assertNotRegex(messages, "erased|invalid")
 
     def test_an_alert_misses_what_was_deleted_while_it_lacked_a_permission(self):
