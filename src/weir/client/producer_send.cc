@@ -31,6 +31,17 @@ std::string reason_of(ErrorCode code) {
   return std::string(name_of(code));
 }
 
+// Whether a batch has been acknowledged while an earlier one is in flight, as when that one is still at the previous leader.
+bool has_overtaken_batch(const PartitionQueue& queue) {
+  if (queue.batches.empty() || !queue.batches.front()->in_flight) return false;
+  int32_t next = queue.batches.front()->base_sequence;
+  for (const auto& batch : queue.batches) {
+    if (batch->base_sequence < 0) break;
+    next = sequence_after(next, batch->records);
+  }
+  return next != queue.next_sequence;
+}
+
 }  // namespace
 
 Task<void> Producer::send_loop(Producer* self) {
@@ -149,6 +160,8 @@ Producer::BatchPtr Producer::next_batch(const QueuePtr& queue, MonoTime& look_ag
   }
   BatchPtr batch = choose(*queue);
   if (batch == nullptr || !is_due(*batch, look_again)) return nullptr;
+  // A broker remembers only the last five batches of a producer, so further ones would make a retry of the oldest fail.
+  if (options_.idempotent && batch->base_sequence < 0 && has_overtaken_batch(*queue)) return nullptr;
   if (enrolment_ != nullptr && !is_enrolled(queue)) return nullptr;
   if (options_.idempotent && batch->base_sequence < 0 && queue->identity == nullptr) {
     if (identity_ == nullptr) {

@@ -12,14 +12,14 @@
 namespace weir::client {
 namespace {
 
-Task<Result<void>> produce_three_batches(runtime::Environment env, ScriptedCluster* scripted) {
+Task<Result<void>> produce_batches(runtime::Environment env, ScriptedCluster* scripted, int count) {
   scripted->executor = &env.executor;
   ScriptedTransport transport(*scripted);
   Cluster cluster(env, {.bootstrap = {{"broker", 9092}}, .transport = &transport});
   Producer producer(cluster, {.batch_bytes = 1024});
   const Patience patience{Deadline::at(env.executor.now() + 60s), {}};
   const std::string value(1024, 'v');
-  for (int i = 0; i < 3; ++i) {
+  for (int i = 0; i < count; ++i) {
     const Result<Delivery> sent =
         co_await producer.send({.topic = "t", .partition = PartitionIndex(0), .value = as_bytes(value)}, patience);
     EXPECT_TRUE(sent);
@@ -40,8 +40,24 @@ TEST(Producer, the_first_batch_is_sent_alone) {
   };
   runtime::SimWorld world(1);
   runtime::SimNode& node = world.add_node("client");
-  EXPECT_TRUE(world.run(node, produce_three_batches(node.environment(), &cluster)));
+  EXPECT_TRUE(world.run(node, produce_batches(node.environment(), &cluster, 3)));
   EXPECT_THAT(cluster.sequences, testing::ElementsAre(0, 1, 2));
+}
+
+// Property: a repeated batch is among the last five, which a broker remembers. Fails if later batches go on while its response is
+// delayed, as after a change of the leader.
+TEST(Producer, a_delayed_batch_stays_among_the_last_five) {
+  ScriptedCluster cluster{.requires_transaction = false};
+  int produced = 0;
+  cluster.fault = [&](const std::string& request) {
+    const bool is_lost = request == "Produce" && ++produced == 2;
+    cluster.response_time = is_lost ? 1000ms : 1ms;
+    return is_lost ? ErrorCode::kConnectionClosed : ErrorCode::kNone;
+  };
+  runtime::SimWorld world(1);
+  runtime::SimNode& node = world.add_node("client");
+  EXPECT_TRUE(world.run(node, produce_batches(node.environment(), &cluster, 10)));
+  EXPECT_THAT(cluster.sequences, testing::ElementsAre(0, 1, 2, 3, 4, 5, 1, 6, 7, 8, 9));
 }
 
 }  // namespace

@@ -25,7 +25,8 @@ namespace weir::client {
 struct ScriptedCluster {
   int16_t transaction_version = 2;
   bool requires_transaction = true;
-  runtime::Executor* executor = nullptr;  // if set, a response takes a millisecond
+  runtime::Executor* executor = nullptr;  // if set, a response takes `response_time`
+  Duration response_time = 1ms;
   // Called with the API name before each response; returns the error to inject. kConnectionClosed executes the request but loses
   // the response.
   std::function<ErrorCode(const std::string& request)> fault = [](const std::string&) { return ErrorCode::kNone; };
@@ -63,7 +64,7 @@ class ScriptedConnection final : public rpc::Connection {
   Task<Result<void>> call(rpc::Call call, rpc::Patience, int16_t version_max) override {
     const Result<void> outcome = answer(call, version_max);
     if (runtime::Executor* const executor = cluster_.executor)
-      (void)co_await runtime::sleep_until(*executor, executor->now() + 1ms, {});
+      (void)co_await runtime::sleep_until(*executor, executor->now() + cluster_.response_time, {});
     co_return outcome;
   }
   Task<Result<void>> post(rpc::Call, rpc::Patience, int16_t) override { co_return fail(ErrorCode::kUnsupportedVersion); }
