@@ -166,6 +166,7 @@ TopicConfigs restored_configs(const BackupTopic& topic, const TargetDefaults& de
 TopicConfigs loading_configs(const TopicPlan& plan, const TargetDefaults& defaults, const RecordSummary& records) {
   TopicConfigs configs = plan.restored;
   configs.erase("internal.segment.bytes");
+  configs.erase("weir.read.only");
   // With another value of these, a broker would delete or change records without an error.
   configs["cleanup.policy"] = "delete";
   configs["retention.ms"] = "-1";

@@ -85,6 +85,8 @@ inline constexpr ConfigOption kTopicRows[] = {
      kHonoured, "Allow a replica outside the ISR to become leader as a last resort, which can lose data."},
     {"weir.flush.on.ack", kString, "true", one_of("auto,true,false"), kClusterWide,
      kHonoured, "Flush to disk before acknowledging acks=all; auto does so for transactions, for SQL's output, and while fewer than three replicas are in sync."},
+    {"weir.read.only", kBoolean, "false", any(), kClusterWide,
+     kHonoured, "Reject the records of producers. SQL sets it on the topic from which it moves a table."},
     {"weir.retention.hold.max.bytes", kLong, "-1", at_least(-1), kClusterWide,
      kHonoured, "Size of a partition beyond which retention no longer waits for readers; -1 means no limit."},
     {"weir.retention.hold.max.ms", kLong, "-1", at_least(-1), kClusterWide,

@@ -166,7 +166,7 @@ TEST(TopicConfigs, precedence_follows_kafka) {
   EXPECT_EQ(effective_topic_config(context, {}).max_message_bytes, 7000);
 
   const auto rows = describe_topic_config(context, overrides);
-  EXPECT_EQ(rows.size(), 41u);  // all but internal.segment.bytes
+  EXPECT_EQ(rows.size(), 42u);  // all but internal.segment.bytes
   for (const DescribedConfig& row : rows) {
     if (row.name != "max.message.bytes") continue;
     const std::vector<ConfigSynonym> expected = {

@@ -167,7 +167,7 @@ Task<Result<void>> first_steps(Environment environment) {
   EXPECT_EQ(result.error_code, ErrorCode::kNone) << result.error_message.value_or("");
   EXPECT_EQ(result.num_partitions, 3);
   EXPECT_EQ(result.replication_factor, 1);
-  EXPECT_EQ(result.configs->size(), 41u);
+  EXPECT_EQ(result.configs->size(), 42u);
   const Topic* topic = kit.service->image()->topic("orders");
   EXPECT_EQ(topic->id, result.topic_id);
   EXPECT_EQ(topic->partition(PartitionIndex(2))->leader, BrokerId(1));

@@ -157,6 +157,7 @@ TopicConfig effective_topic_config(const ConfigContext& context, const ConfigMap
   read.number("segment.ms", config.segment_ms);
   read.flag("unclean.leader.election.enable", config.unclean_leader_election);
   config.flush_on_ack = flush_setting(read);
+  read.flag("weir.read.only", config.is_read_only);
   return config;
 }
 

@@ -55,6 +55,7 @@ struct TopicConfig {
   int64_t segment_ms = 604'800'000;
   bool unclean_leader_election = false;
   FlushOnAck flush_on_ack = FlushOnAck::kAlways;
+  bool is_read_only = false;
 
   friend bool operator==(const TopicConfig&, const TopicConfig&) = default;
 };

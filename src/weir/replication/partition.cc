@@ -75,6 +75,7 @@ void Partition::configure(const PartitionConfig& config) {
   flush_setting_ = config.flush_on_ack;
   rules_ = config.rules;
   record_bytes_max_ = config.record_bytes_max;
+  rejects_producers_ = config.rejects_producers;
   mirror_ = config.mirror;
   hold_policy_ = config.hold;
   commit_rules_.min_insync_replicas = config.min_insync_replicas;

@@ -146,6 +146,7 @@ class Partition final : private storage::LogObserver {
   void configure(const PartitionConfig& config);
   const record::ValidationRules& rules() const { return rules_; }
   std::optional<int32_t> record_bytes_max() const { return record_bytes_max_; }
+  bool rejects_producers() const { return rejects_producers_; }
   // Null unless retention waits for readers. RetentionHolds then applies it.
   const std::shared_ptr<const HoldPolicy>& hold_policy() const { return hold_policy_; }
   // Called on topic deletion or shutdown. All waiting and later requests fail with `reason`.
@@ -337,6 +338,7 @@ class Partition final : private storage::LogObserver {
   std::shared_ptr<RemoteLog> remote_;
   std::shared_ptr<const MirrorTopic> mirror_;
   std::shared_ptr<const HoldPolicy> hold_policy_;
+  bool rejects_producers_ = false;
   bool awaits_remote_ = false;
   bool is_in_isr_ = true;
   bool truncating_ = false;

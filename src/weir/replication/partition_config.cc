@@ -70,6 +70,7 @@ PartitionConfig partition_config(const metadata::ConfigContext& context, const m
                      .lag_ms_max = config.max_compaction_lag_ms,
                      .delete_retention_ms = config.delete_retention_ms};
   result.hold = hold_policy_of(context, context.image.topic_config(topic.name));
+  result.rejects_producers = config.is_read_only;
   result.min_insync_replicas = config.min_insync_replicas;
   result.flush_on_ack = flush_policy(context, topic);
   result.lag_max = storage::duration_of_ms(effective_broker_number(context, "replica.lag.time.max.ms"));

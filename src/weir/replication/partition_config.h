@@ -29,6 +29,7 @@ struct PartitionConfig {
   std::shared_ptr<const MirrorTopic> mirror = nullptr;  // set while the topic is read-only
   std::optional<int32_t> record_bytes_max = std::nullopt;  // max.decompressed.message.bytes, unless it is the default
   std::shared_ptr<const HoldPolicy> hold = nullptr;        // set if retention waits for readers
+  bool rejects_producers = false;                          // weir.read.only
 };
 
 PartitionConfig partition_config(const metadata::ConfigContext& context, const metadata::Topic& topic);

@@ -61,7 +61,7 @@ TEST(CreateTopics, judges_each_item_as_kafka_does) {
     EXPECT_EQ(result.error_message.has_value(), code != ErrorCode::kNone) << wanted.name;
     if (code == ErrorCode::kNone) {
       EXPECT_FALSE(result.topic_id.is_zero());
-      EXPECT_EQ(result.configs->size(), 41u);
+      EXPECT_EQ(result.configs->size(), 42u);
     }
   }
   CreateTopicsRequest::CreatableTopic counted = assigned("m9", {{0, {1}}});

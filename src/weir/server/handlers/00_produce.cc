@@ -11,6 +11,7 @@
 //   the logs in their order all the same.
 //   A batch that follows one rejected with a retriable error gets the same error (server/rejected_batches.h).
 //   With weir_read_end, the append is conditional (server/recent_keys.h). Without records, it only confirms that.
+//   With weir.read.only: POLICY_VIOLATION, which also proves that all earlier records are committed; until then, NOT_ENOUGH_REPLICAS.
 #include <algorithm>
 #include <map>
 #include <vector>
@@ -169,6 +170,14 @@ Result<void> check_record_sizes(Services& services, const replication::Partition
   return {};
 }
 
+Error read_only_topic_error(const replication::Partition& partition) {
+  const bool is_committed = partition.readable_end(replication::Isolation::kReadUncommitted) == partition.log_end_offset();
+  return {is_committed ? ErrorCode::kPolicyViolation : ErrorCode::kNotEnoughReplicas,
+          fmt::format("topic \"{0}\" is read-only. If ALTER TABLE or TRUNCATE has moved its table, SHOW CREATE TABLE names the new topic; "
+                      "otherwise run: weir config set topic {0} --reset weir.read.only",
+                      partition.name().topic)};
+}
+
 // Validates and queues one partition's batch; plain, so that requests reach the log in the order in which they came.
 std::optional<Pending> append(HandlerContext& context, BatchValidator& validator, const replication::PartitionRef& partition,
                               const SharedBytes& records, Offset read_end, const ProduceRequest& request, const Leave& leave,
@@ -187,6 +196,10 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
   }
   if (partition->mirror() != nullptr) {  // before the validation, whose errors would hide the reason
     refuse(response, partition->check_writable().error());
+    return std::nullopt;
+  }
+  if (partition->rejects_producers()) {
+    refuse(response, read_only_topic_error(*partition));
     return std::nullopt;
   }
   auto validated = validator.validate(*partition, records);
