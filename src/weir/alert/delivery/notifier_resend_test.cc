@@ -133,6 +133,33 @@ TEST_F(FailedMessages, can_be_withdrawn) {
   }
 }
 
+// Property: a message follows a corrected URL, unless its body may be meant only for the old service, or the new one has its own.
+TEST_F(FailedMessages, follow_a_corrected_url) {
+  using Webhooks = std::vector<std::pair<std::string, std::string>>;  // the URL and the body
+  const auto resent_to = [this](const Webhooks& before, const Webhooks& after) {
+    const auto define = [this](const Webhooks& webhooks) {
+      definition_.notifications.clear();
+      for (const auto& [url, body] : webhooks)
+        definition_.notifications.push_back({Notification::Kind::kWebhook, {{"url", url}, {"header_a", "b"}, {"body", body}}});
+      return std::make_unique<AlertDataflow>(definition_, std::vector{shop_source()});
+    };
+    definition_.delay_us = definition_.cooldown_us = 0;
+    alert_ = define(before);
+    add("look", 3);
+    EXPECT_EQ(respond({.kind = SendOutcome::Kind::kRejected, .reason = "no"}).size(), before.size());
+    const std::unique_ptr<AlertDataflow> old = std::exchange(alert_, define(after));
+    alert_->inherit(*old);
+    resend();
+    return respond();
+  };
+  EXPECT_THAT(resent_to({{"http://a/", "1"}}, {{"http://b/", "1"}}), ElementsAre("http://b/ "));
+  EXPECT_THAT(resent_to({{"http://a/x", "1"}}, {{"http://a/y", "2"}}), ElementsAre("http://a/y "));
+  EXPECT_THAT(resent_to({{"http://a/", "1"}, {"http://b/", "1"}}, {{"http://b/", "1"}, {"http://c/", "1"}}),
+              ElementsAre("http://c/ ", "http://b/ "));
+  EXPECT_THAT(resent_to({{"http://a/", "1"}}, {{"http://b/", "2"}}), ElementsAre("http://a/ "));
+  EXPECT_THAT(resent_to({{"http://a/", "1"}, {"http://b/", "1"}}, {{"http://b/", "1"}}), ElementsAre("http://a/ ", "http://b/ "));
+}
+
 // Property: an edit keeps failed messages.
 TEST_F(FailedMessages, survive_an_edit) {
   start();

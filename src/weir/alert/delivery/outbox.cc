@@ -226,6 +226,25 @@ FiringRecord Outbox::open_record(const MessageRef& ref) const {
 
 Message Outbox::message(const MessageRef& ref) const { return message(open_record(ref), ref.message); }
 
+// The webhook that has replaced that of a message: the new one in its position, or the only new one if only one is gone.
+std::vector<Message>::iterator Outbox::successor_of(const FiringRecord& record, size_t number,
+                                                    std::vector<Message>& current) const {
+  const std::vector<Message>& stored = record.firing.messages;
+  const Message& message = stored[number];
+  const auto is_new = [&](const Message& one) { return !std::ranges::contains(stored, one.to, &Message::to); };
+  const auto is_gone = [&](const Message& one) { return !one.is_email && !std::ranges::contains(current, one.to, &Message::to); };
+  const bool is_only_change = std::ranges::count_if(current, is_new) == 1 && std::ranges::count_if(stored, is_gone) == 1;
+  const auto next = std::ranges::find_if(
+      current, [&](const Message& one) { return is_new(one) && (is_only_change || receiver_of(one) == receiver_of(message)); });
+  if (next == current.end() || message.has_default_body || parts_of(next->to).origin() == parts_of(message.to).origin())
+    return next;
+  // Its body may have a secret that is only meant for the old service.
+  const auto has_same_body = [&](const Draft& draft) {
+    return !draft.failure && draft.message.to == next->to && draft.message.body == message.body;
+  };
+  return std::ranges::any_of(messages_of(definition_, firings_.to_firing(record)), has_same_body) ? next : current.end();
+}
+
 Message Outbox::message(const FiringRecord& record, size_t number) const {
   Message message = record.firing.messages[number];
   if (message.is_email) return message;
@@ -233,11 +252,14 @@ Message Outbox::message(const FiringRecord& record, size_t number) const {
   std::vector<Message> current = webhooks_of(definition_, firings_.to_firing(record));
   // Among several webhooks with the same URL, prefer the one in the same position.
   std::ranges::rotate(current, std::ranges::find(current, receiver_of(message), &receiver_of));
-  const auto same = std::ranges::find_if(current, [&](const Message& one) {
+  auto same = std::ranges::find_if(current, [&](const Message& one) {
     return one.to == message.to || (!has_headers && receiver_of(one) == receiver_of(message) &&
                                     parts_of(one.to).origin() == parts_of(message.to).origin());
   });
+  const bool is_corrected = same == current.end();
+  if (is_corrected) same = successor_of(record, number, current);
   if (same == current.end()) return message;
+  if (is_corrected) message.to = same->to;
   // The body has already been built, so it keeps its content type.
   if (has_headers) {
     std::erase_if(same->headers, [](const auto& header) { return is_content_type(header.first); });
@@ -273,6 +295,8 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   if (!outcome.is_postponed) firing.attempts = std::max(firing.attempts, ++delivery.attempts);
   delivery.is_sending = false;
   delivery.error = outcome.reason;
+  if (outcome.kind == SendOutcome::Kind::kSent && !firing.messages[ref.message].is_email)
+    firing.messages[ref.message].to = message(record, ref.message).to;
   if (outcome.kind == SendOutcome::Kind::kSent) {
     complete_message(record, ref.message, std::nullopt, now);
   } else if (outcome.kind == SendOutcome::Kind::kRejected) {

@@ -63,7 +63,7 @@ class Outbox {
   // Notified when next() may return a message.
   runtime::WaitQueue& ready_signal() { return ready_signal_; }
   // Returns the message to send. Uses the headers that the current definition has for the URL, so that a corrected API key
-  // applies immediately. Otherwise it uses the stored headers.
+  // applies immediately. So does a corrected URL. Otherwise it uses the stored URL and headers.
   Message message(const MessageRef& ref) const;
   // Like the overload above, for message `number` of `record`.
   Message message(const FiringRecord& record, size_t number) const;
@@ -97,6 +97,7 @@ class Outbox {
     FiringKey key;
     std::vector<size_t> messages;
   };
+  std::vector<Message>::iterator successor_of(const FiringRecord& record, size_t number, std::vector<Message>& current) const;
   void release(const FiringRecord& record, const std::vector<size_t>& messages);
   void note_failure(const FiringRecord& record, size_t number, TimestampUs at);
   void forget_failure(const FiringRecord& record, size_t number);

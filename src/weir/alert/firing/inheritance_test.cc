@@ -206,12 +206,14 @@ TEST(AlertEdit, keys_stay_with_their_receiver) {
     return definition;
   };
   Edits shop(calling("http://a.example/", "wrong"));
-  const auto headers = [&] { return shop.part->outbox().message(shop.part->outbox().next().value()).headers; };
+  const auto message = [&] { return shop.part->outbox().message(shop.part->outbox().next().value()); };
   shop.add(1, "look");
   shop.edit(calling("http://a.example/", "corrected"));
-  EXPECT_THAT(headers(), ElementsAre(Pair("key", "corrected")));
+  EXPECT_THAT(message().headers, ElementsAre(Pair("key", "corrected")));
   shop.edit(calling("http://b.example/", "of b"));
-  EXPECT_THAT(headers(), ElementsAre(Pair("key", "corrected")));
+  const Message moved = message();
+  EXPECT_EQ(moved.to, "http://b.example/");
+  EXPECT_THAT(moved.headers, ElementsAre(Pair("key", "of b")));
   EXPECT_THAT(shop.part->firings(1).front().messages.front().headers, IsEmpty());
 }
 
