@@ -60,7 +60,7 @@ class HttpSink(NodeTest):
             (by_name, f"ca_file = '{other}'"),
             (by_address, f"ca_file = '{certificate}'"),
         ):
-            self.node.query("DROP SINK IF EXISTS out")
+            self.node.query("DROP SINK IF EXISTS out FORCE")
             self.create(options)
             self.wait_for_status("retrying.*certificate")
         self.assertEqual(self.target.requests, [])
@@ -180,7 +180,8 @@ class HttpSink(NodeTest):
         self.create()
         self.wait_for_status("retrying.*503")
         self.node.command("topic", "delete-records", "events", "--before", "end")
-        self.assertIn("ACCEPT", self.create(body="AS SELECT * FROM events WHERE n > 0").stderr)
+        self.assertIn("ACCEPT", self.create(body="AS SELECT n, 1 AS m FROM events").stderr)
+        self.assertIn("from now on", self.create(body="AS SELECT * FROM events WHERE n > 0").stderr)
         self.target.respond = lambda _: None
         self.insert(4, 4)
         self.expect([1, 2, 3, 4])
@@ -254,7 +255,7 @@ class HttpSink(NodeTest):
         def load(query):
             sink = f"CREATE SINK out AS {query} WITH (connector = 'http', url = '{self.target.url}');"
             file.write_text("CREATE VIEW one AS SELECT 1;" + (sink if query else ""))
-            self.node.command("sql", "load", file)
+            self.node.command("sql", "load", file, *([] if query else ["--yes"]))
 
         self.target.respond = lambda _: (503, {})
         self.insert(1, 3)

@@ -55,7 +55,7 @@ class SeedRun:
         self.step, self.report, self.job = None, {}, None
         self.written, self.may_repeat = [], False  # the records of the sink's topic
         self.permitted = Counter()  # how often an append-only sink may have written each row
-        self.last_exported = None
+        self.last_exported, self.accepts_repeats = None, False
         self.firings, self.may_notify = Counter(), True
 
     def create(self):
@@ -88,6 +88,7 @@ class SeedRun:
         pipeline = self.pipeline
         was_waiting, old_lines = pipeline.waited_on is not None, pipeline.files(pipeline.view)[0].splitlines()
         step = self.step = pipeline.next_step()
+        self.accepts_repeats = False
         self.log.append(f"-- {step.name}{', accepted' if step.accepts else ''}")
         self.log += [step.statement] if step.statement else [line for line in step.file.splitlines() if line not in old_lines]
         self.report = when_available(lambda: self._send(dry_run=True))
@@ -126,11 +127,16 @@ class SeedRun:
 
     def _send(self, dry_run=False):
         step = self.step
+        accept = step.accepts or self.accepts_repeats
         try:
             if step.statement:
-                return report_of(self.weir.sql(step.statement, dry_run=dry_run))
-            report = report_of(self.weir.sql(step.file, unit=self.unit, accept=step.accepts, dry_run=dry_run))
+                return report_of(self.weir.sql(step.statement, accept=self.accepts_repeats, dry_run=dry_run))
+            report = report_of(self.weir.sql(step.file, unit=self.unit, accept=accept, dry_run=dry_run))
         except RejectedError as error:
+            if dry_run and not accept and self.pipeline.sink_appends and "would write rows again" in str(error):
+                self.log.append("-- rejected, and sent again to accept repeated rows")
+                self.accepts_repeats = True
+                return self._send(dry_run)
             if step.is_rejected and "keep_history" in str(error):
                 return {}
             raise
@@ -175,7 +181,7 @@ class SeedRun:
         require(waits or step.may_have_effect or not has_effect, "an effect is reported")
         moves = not waits and step.action not in ("continued", "kept")
         self.may_notify = moves and alert.get("effect") == "may_notify"
-        self.may_repeat = moves and sink.get("effect") == "repeats_records"
+        self.may_repeat = moves and sink.get("effect") == "repeats_records" and (step.accepts or self.accepts_repeats)
 
     def _sink_records(self):
         path = f"/api/topics/{self.pipeline.sink}/records"
@@ -187,7 +193,7 @@ class SeedRun:
         return [parse_json(value) for value in newest.values() if value]
 
     def _check_appended(self, exported):
-        """The topic has each row of the view. It gets no other row, and a row again only if that was announced."""
+        """The topic has each row of the view. It gets no other row, and a row again only if that was accepted."""
         rows = multiset(self.oracle.rows(f"SELECT id, total FROM {exported}"))
         if self.may_repeat:
             # A sink in another job follows the replaced version until the new one has caught up.

@@ -1,6 +1,6 @@
 """Every node of a cluster reads and changes the same table."""
 
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import closing
 
 from sql.wire import Connection
@@ -27,6 +27,26 @@ class TableWritesTest(ClusterTest):
         self.increment_at(cluster.members)
         cluster[2].kill()
         self.increment_at(cluster.members[:2])
+
+    def test_a_copy_loses_no_insert_of_another_node(self):
+        """Fails if an INSERT is acknowledged between the last check of ALTER TABLE and its switch, or a failure leaves the
+        table read-only."""
+        cluster = self.start_cluster()
+        cluster[0].query("CREATE TABLE t (id int PRIMARY KEY, n int) WITH (partitions = 3)")
+        cluster.wait_for_replicas()
+        owner, writer = (self.enterContext(closing(Connection(node.port + 3, "me", "weir"))) for node in cluster.members[:2])
+        acknowledged, delay = [], 0.05
+        for row in range(ROUNDS):
+            with ThreadPoolExecutor() as pool:
+                altering = pool.submit(owner.run, "ALTER TABLE t ALTER n TYPE int USING n + 1")
+                wait([altering], delay)
+                is_stored = not writer.run(f"INSERT INTO t VALUES ({row}, 0)").message
+            acknowledged += [str(row)] * is_stored
+            # The next INSERT is closer to the switch.
+            is_late = not altering.result().message and cluster[0].query(f"SELECT n FROM t WHERE id = {row}") != ["1"]
+            delay *= 0.8 if is_late else 1.25
+        cluster[1].query(f"INSERT INTO t VALUES ({ROUNDS}, 0)")
+        self.assertEqual(cluster[0].query("SELECT id FROM t ORDER BY 1"), [*acknowledged, str(ROUNDS)])
 
     def test_writes_at_a_stalled_node(self):
         """Property: a write uses every definition that was stored before it was sent. Fails if a node that has missed them

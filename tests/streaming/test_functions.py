@@ -102,15 +102,16 @@ class FunctionsTest(NodeTest):
         self.assertNotIn("does not sort", node.psql("CREATE MATERIALIZED VIEW n AS SELECT n FROM t ORDER BY n LIMIT 2").stderr)
 
     def test_rebuilt_sinks_are_named(self):
-        """Property: a change that makes an append-only sink repeat its rows says so."""
+        """Property: a change that affects a sink says so."""
         node = self.start_node()
         create = "CREATE OR REPLACE FUNCTION f(n int) RETURNS int RETURN {}"
         node.query("CREATE TABLE t (n int)", create.format("n"), "CREATE VIEW v AS SELECT f(n) FROM t")
+        node.query("INSERT INTO t VALUES (1)")
         node.query("CREATE SINK copied AS SELECT f FROM v", "CREATE SINK counted AS SELECT f, count(*) FROM v GROUP BY f")
         self.assertNotIn("copied", node.psql(create.format("$1")).stderr)
         for change in (create.format("n + 1"), "CREATE OR REPLACE VIEW v AS SELECT f(-n) FROM t"):
             warnings = node.psql(change).stderr
-            self.assertIn('WARNING:  sink "copied" is rebuilt; it may write records again', warnings)
+            self.assertIn('sink "copied" continues from its state, with the new definition from now on', warnings)
             self.assertNotIn('WARNING:  sink "counted"', warnings)
 
     def test_functions_in_patterns(self):

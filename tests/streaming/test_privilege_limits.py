@@ -116,10 +116,26 @@ class SchemaPrivilegeTest(SecuredTest):
     def test_a_grant_opens_no_dropped_table(self):
         admin = self.node.query
         admin("CREATE TABLE billing.pay (n int)", "INSERT INTO billing.pay VALUES (1)", "DROP TABLE billing.pay")
-        self.assert_rejected('truncated or moved tables: "billing.pay"', None, "GRANT ALL ON SCHEMA billing TO bob")
+        self.assert_rejected('truncated or moved objects: "billing.pay"', None, "GRANT ALL ON SCHEMA billing TO bob")
         admin("GRANT ALL ON SCHEMA billing TO finance", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
         self.assert_rejected("does not exist", "bob", 'SELECT * FROM topics."billing.pay"')
         admin('GRANT SELECT ON topics."billing.pay" TO bob', "GRANT ALL ON SCHEMA billing TO bob")
+
+    def test_a_revoke_that_changes_nothing_fails(self):
+        self.node.query("CREATE TABLE billing.pay (n int)", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
+        self.assert_rejected("would remain", None, "REVOKE SELECT ON billing.pay FROM bob")
+
+    def test_a_grant_opens_no_dropped_sink(self):
+        self.node.query("CREATE SINK billing.export FROM orders", "DROP SINK billing.export")
+        self.assert_rejected('moved objects: "billing.export"', None, "GRANT ALL ON SCHEMA billing TO bob")
+
+    def test_a_grant_opens_no_predecessor(self):
+        admin = self.node.query
+        admin("CREATE TABLE pay (n int)", "INSERT INTO pay VALUES (1)", "DROP TABLE pay")
+        admin("CREATE TABLE pay (n int, m int)", "INSERT INTO pay VALUES (2, 2)", "GRANT ALL ON pay TO bob")
+        widen = "CREATE OR REPLACE TABLE pay (n int, m int) WITH (start_offsets = 'earliest')"
+        self.assert_rejected("permission denied", "bob", widen)
+        self.assertEqual(self.query_as("bob", "SELECT n FROM pay"), ["2"])
 
 
 class FunctionTest(SecuredTest):

@@ -77,11 +77,15 @@ class TableChangesTest(NodeTest):
         for columns in wrong:
             self.assertRaisesRegex(Failure, "rows", self.load, f"CREATE TABLE t {columns}")
         self.assert_rejected(wrong, "CREATE OR REPLACE TABLE t ")
-        self.assert_rejected(wrong, "DROP TABLE t; CREATE TABLE t ")
+        adopting = {
+            sql.replace("WITH (", "WITH (topic = 't', ") if "WITH" in sql else f"{sql} WITH (topic = 't')": state
+            for sql, state in wrong.items()
+        }
+        self.assert_rejected(adopting, "DROP TABLE t; CREATE TABLE t ")
         node.query("DROP TABLE t")
         node.restart()
-        self.assert_rejected(wrong, "CREATE TABLE t ")
-        node.query("CREATE TABLE t (id smallint PRIMARY KEY, sku text, n text)")
+        self.assert_rejected(adopting, "CREATE TABLE t ")
+        node.query("CREATE TABLE t (id smallint PRIMARY KEY, sku text, n text) WITH (topic = 't')")
         self.assertEqual(self.rows(), FILLED)
         node.query("TRUNCATE t", "CREATE OR REPLACE TABLE t (id int, sku text PRIMARY KEY)", "INSERT INTO t VALUES (3, '1')")
         self.assertEqual(self.rows(), ["3|1"])
@@ -129,7 +133,7 @@ class TableChangesTest(NodeTest):
         node.query(
             "CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", "ALTER TABLE t ADD s text DEFAULT 'paid'", "DROP TABLE t"
         )
-        self.assertIn("WHEN MISSING", node.psql("CREATE TABLE t (id int, s int)").stderr)
+        self.assertIn("WHEN MISSING", node.psql("CREATE TABLE t (id int, s int) WITH (topic = 't')").stderr)
         node.command("topic", "delete", "t")
         node.create_topic("t")
         node.produce_lines("t", ['{"id": 7}'])
@@ -320,7 +324,7 @@ class TableChangesTest(NodeTest):
         self.assertEqual(self.rows(), ["1|a", "2|c"])
 
     def test_a_recreated_table_starts_empty(self):
-        """Property: the same columns replace the rows in the same topic. Fails if timestamps decide, or old rows return."""
+        """Property: a new table replaces the rows in the same topic. Fails if timestamps decide, or old rows return."""
         node, hour_ahead = self.node, int(time.time() + 3600) * 1000
         for name, key in (("t", ""), ("k", " PRIMARY KEY")):
             create = f'CREATE TABLE {name} ("id" INTEGER{key}) WITH (partitions = 2)'
@@ -329,7 +333,9 @@ class TableChangesTest(NodeTest):
             node.query(f"DROP TABLE {name}", create)
             self.assertEqual(self.rows(name), [])
             node.produce(name, [{"key": "4", "value": {"id": 4}, "timestamp": 1000}])
-            node.query(f"DROP TABLE {name} FORCE", create, f"DROP TABLE {name}", f"CREATE TABLE {name} (id bigint{key})")
+            node.query(f"DROP TABLE {name} FORCE")
+            self.assert_rejected({create: "55000"})
+            node.query(f"CREATE TABLE {name} (id bigint{key}) WITH (topic = '{name}')")
             node.query(f"CREATE MATERIALIZED VIEW {name}v AS SELECT * FROM {name}")
             node.query(f"CREATE TABLE {name}_all (id int) WITH (topic = '{name}')")
             self.assertEqual(self.rows(f"{name}_all LEFT JOIN {name} x ON x.id = {name}_all.id"), ["1|", "2|", "3|", "4|4"])
@@ -337,8 +343,30 @@ class TableChangesTest(NodeTest):
         node.restart()
         self.assertEqual(node.query("DELETE FROM k RETURNING id", "SELECT * FROM k"), ["4"])
         for columns in ("(id text)", "(id text PRIMARY KEY)", "(other text)"):
-            node.query(EMPTY, "DROP TABLE t CASCADE", f"CREATE TABLE t {columns}", "INSERT INTO t VALUES ('x')")
+            node.query("DROP TABLE t CASCADE", f"CREATE TABLE t {columns}", "INSERT INTO t VALUES ('x')")
             self.assertEqual(self.rows(), ["x"])
+        node.query("DROP TABLE t")
+        self.load("CREATE TABLE t (other text, more int)")
+        self.assertEqual(self.rows(), [])
+
+    def test_the_records_of_another_program_need_a_choice(self):
+        self.node.create_topic("t")
+        self.node.produce_lines("t", ['{"id": 1}'])
+        self.node.query("CREATE TABLE t (id int)", "DROP TABLE t")
+        self.assert_rejected({"CREATE TABLE t (id int)": "55000"})
+        self.node.query("CREATE TABLE t (id int) WITH (topic = 't')")
+        self.assertEqual(self.rows(), ["1"])
+        self.node.query(EMPTY, "DROP TABLE t", "CREATE TABLE t (id int)")
+        self.assertEqual(self.rows(), [])
+
+    def test_the_old_topic_rejects_records(self):
+        """Fails if a producer gets an acknowledgement for a record that reaches no table, or if a new table cannot be written."""
+        for name, move in (("t", "ALTER TABLE t ADD PRIMARY KEY (id)"), ("u", "TRUNCATE u")):
+            self.node.query(f"CREATE TABLE {name} (id int)", move)
+            with self.assertRaisesRegex(Failure, "read-only"):
+                self.node.produce(name, [{"value": {"id": 1}}])
+            self.node.query(f"DROP TABLE {name}", f"CREATE TABLE {name} (id int)", f"INSERT INTO {name} VALUES (2)")
+            self.assertEqual(self.rows(name), ["2"])
 
     def test_scripts_can_run_again(self):
         """Property: a load that ends with ADD PRIMARY KEY replaces its rows. Fails if a new topic hides its first records."""

@@ -152,7 +152,7 @@ class TableStatementsTest(NodeTest):
         for n, query in enumerate(["v", "(SELECT sum(n) FROM v)"] * 5):
             done = session.run(f"INSERT INTO t VALUES (1, {n}); DECLARE c CURSOR FOR SUBSCRIBE {query}; FETCH c")
             self.assertEqual(done.rows[0][-1], str(n))
-        node.query("DROP TABLE t FORCE", TABLE)
+        node.query("DROP TABLE t FORCE", f"{TABLE} WITH (topic = 't')")
         for read in ("SELECT * FROM v", "SUBSCRIBE v"):
             self.assertIn("cannot become up to date", session.run(f"INSERT INTO t VALUES (2); {read}").message)
 
@@ -179,7 +179,7 @@ class TableStatementsTest(NodeTest):
     def test_recreated_tables(self):
         """Property: old rows keep the values of added columns, and truncated rows stay away. Fails if a restart loses either."""
         node = self.start_node()
-        table = """TABLE t (id int PRIMARY KEY, n numeric(4, 1) NOT NULL DEFAULT 7, "a b" text{})"""
+        table = """TABLE t (id int PRIMARY KEY, n numeric(4, 1) NOT NULL DEFAULT 7, "a b" text{}) WITH (topic = 't')"""
         plain, rows = table.format(""), "SELECT * FROM t"
         node.query("CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t VALUES (1)")
         node.query("""ALTER TABLE t ADD n numeric(4, 1) NOT NULL DEFAULT 5, ADD "a b" text DEFAULT 'it''s'""")

@@ -28,16 +28,16 @@ class TablesTest(NodeTest):
         self.eventually(lambda: generated_topics(node), [])
 
     def test_the_topic_of_a_recreated_table(self):
-        """Property: a table gets the rows of a dropped one, unless its name is qualified or it has row IDs.
+        """Property: a table stays in the topic of a dropped one, unless its name is qualified or it has row IDs.
 
-        Fails if it loses them, gets them without a warning, or gets the rows of a renamed table.
+        Fails if the topic loses its records, or the table gets the rows of a dropped or a renamed table.
         """
         node = self.start_node()
         node.query("CREATE TABLE t (n int)", "INSERT INTO t VALUES (1)", "DROP TABLE t")
         node.restart()
         again = node.psql("CREATE TABLE t (n int, m int)", "SELECT * FROM t", "DROP TABLE t")
-        self.assertEqual(again.stdout, "1|\n")
-        self.assertRegex(again.stderr, "WARNING: .* the rows of the dropped table .* TRUNCATE t")
+        self.assertEqual(again.stdout, "")
+        self.assertIn('table "t" starts empty', again.stderr)
         self.assertEqual(node.query("CREATE TABLE t (n int) WITH (append_only = false)", "SELECT * FROM t", "DROP TABLE t"), [])
         self.eventually(lambda: generated_topics(node), [])
         self.assertIn("is stored in the new topic", node.psql("CREATE TABLE public.t (n int)").stderr)
@@ -54,10 +54,8 @@ class TablesTest(NodeTest):
         self.assertEqual(node.query("SELECT count(*) FROM v"), ["0"])
         node.create_topic("theirs")
         node.produce_lines("theirs", ['{"n": 4}'])
-        adopted = node.psql(
-            "CREATE TABLE theirs (n int)", "DROP TABLE theirs", "CREATE TABLE theirs (n int)", "SELECT * FROM theirs"
-        )
-        self.assertEqual((adopted.stdout, adopted.stderr.count("already has")), ("4\n", 2))
+        adopted = node.psql("CREATE TABLE theirs (n int)", "SELECT * FROM theirs")
+        self.assertEqual((adopted.stdout, adopted.stderr.count("already has")), ("4\n", 1))
 
     def test_rows_without_a_key_can_change(self):
         """Property: UPDATE and DELETE affect each of several equal rows, and views and sinks follow. Fails if they merge."""

@@ -108,7 +108,8 @@ Task<Result<std::vector<StatementResult>>> Engine::State::execute_ddl(std::strin
   if (!options.skips_known_version) options.new_alerts = &alerts;
   const RequestPtr waiting = options.dry_run || options.skips_known_version ? nullptr : options.request;
   Replacements earlier = shared_replacements(store.objects(), *caller);
-  auto results = co_await ddl.execute(std::move(sql), std::move(options), caller);
+  const TableRebuild parts{context, store, privileges, deployment, queries, ddl};
+  auto results = co_await execute_after_drain(parts, std::move(sql), std::move(options), caller);
   if (results && waiting != nullptr)
     WEIR_CO_CHECK(
         co_await wait_for_replacements(&context, &store, deployment, std::move(earlier), caller, waiting->stop.token()));

@@ -104,6 +104,7 @@ struct DropObjects {
   std::vector<std::string> names;         // includes dependents with CASCADE; each object precedes its dependencies
   std::vector<std::string> absent;        // with IF EXISTS: the names that do not exist
   std::vector<std::string> stopped = {};  // with FORCE: the dependents, which stay as invalid objects
+  bool is_forced = false;
 };
 // ALTER ... OWNER TO and REASSIGN OWNED. An empty user name means the current user.
 struct ChangeOwner {

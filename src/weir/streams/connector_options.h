@@ -4,8 +4,10 @@
 // Invariants: names are unique, and no value contains a literal password.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weir::streams {
@@ -18,6 +20,12 @@ struct ConnectorOption {
 };
 
 struct ConnectorOptions {
+  // Empty if the option is not set.
+  std::string_view value_of(std::string_view name) const {
+    const auto found = std::ranges::find(others, name, &ConnectorOption::name);
+    return found == others.end() ? std::string_view() : found->value;
+  }
+
   ConnectorOption connector;            // connector = 'postgres'
   std::vector<ConnectorOption> others;  // in the order written
   bool trims_captured_chars = false;    // the planner rule of this name

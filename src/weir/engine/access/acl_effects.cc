@@ -112,7 +112,7 @@ AclChanges schema_privilege_changes(const Acls& acls, const Objects& before, con
       if (kept.contains(mark.principal))
         changes.added.insert(allowing(mark.principal, kAclDescribe, to));
       else
-        changes.removed.insert_range(acls | std::views::filter(is_granted));
+        changes.revoked.insert_range(acls | std::views::filter(is_granted));
     }
   }
   return changes;

@@ -12,6 +12,7 @@ namespace weir::engine {
 
 struct AclChanges {
   Acls added = {};    // add them before the change is stored
+  Acls revoked = {};  // remove them before, because they would also apply to a later object
   Acls removed = {};  // remove them afterwards
 };
 

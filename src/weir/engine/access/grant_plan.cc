@@ -165,6 +165,8 @@ class GrantPlanner {
       return {};
     }
     if (entry == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("\"{}\" no longer exists", name));
+    if (change_.target == AccessTarget::kObjects && change_.action == AccessAction::kRevoke)
+      WEIR_CHECK(check_no_schema_privilege(*entry, grantee.text()));
     if (change_.target == AccessTarget::kObjects)
       change_object(*entry, grantee.text());
     else
@@ -183,7 +185,7 @@ class GrantPlanner {
       for (const std::string& topic : {object->topic, object->dead_letter_topic, object->late_topic}) foreign.erase(topic);
       if (reaches_topic(*object, kAclRead) && !object->topic.starts_with(prefix)) outside.insert(object->name);
     }
-    WEIR_CHECK(check_former_tables(prefix, foreign));
+    WEIR_CHECK(check_former_topics(prefix, foreign));
     if (!foreign.empty() && change_.target == AccessTarget::kSchemas)
       append_warning(plan_.notices, fmt::format("the privileges also cover these topics, which begin with \"{}\": {}", prefix,
                                                 first_quoted_names(foreign)));
@@ -225,7 +227,7 @@ class GrantPlanner {
 
  private:
   // `unused` are the topics with that prefix that no object of the schema has.
-  Result<void> check_former_tables(const std::string& prefix, const Names& unused) const {
+  Result<void> check_former_topics(const std::string& prefix, const Names& unused) const {
     Names opened;
     for (const AclBinding& acl : plan_.added) {
       if (acl != allowing(acl.principal, kAclRead, prefix, kAclPrefixed)) continue;
@@ -236,9 +238,28 @@ class GrantPlanner {
     if (opened.empty()) return {};
     return fail(
         query_error(SqlState::kObjectNotInPrerequisiteState,
-                    fmt::format("the privileges would also open topics with the rows of dropped, truncated or moved tables: {}",
+                    fmt::format("the privileges would also open topics with the rows of dropped, truncated or moved objects: {}",
                                 first_quoted_names(opened)),
-                    "First run GRANT SELECT ON topics.\"NAME\" for each, or delete those that no table uses."));
+                    "First run GRANT SELECT ON topics.\"NAME\" for each, or delete those that nothing uses."));
+  }
+
+  // In PostgreSQL, a grant on all tables is one on each, so this REVOKE would end it.
+  Result<void> check_no_schema_privilege(const ObjectEntry& entry, const std::string& principal) const {
+    const std::string_view name = catalog_.schema_of(entry.name);
+    if (name.empty() || entry.kind == sql::ObjectKind::kAlert) return {};
+    const ObjectEntry& schema = *objects_.entry(sql::schema_prefix(name));
+    bool remains = operations_.contains(kAclRead) && acls_.contains(allowing(principal, kAclRead, resource_of(schema)));
+    for (const sql::Privilege one : sql::kRowPrivileges)
+      remains = remains || (names_privilege(one) && acls_.contains(allowing(principal, kAclWrite, resource_of(schema, one))));
+    if (!remains) return {};
+    return fail(query_error(
+        SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("the privileges on \"{}\" would remain, because they are granted on all tables of its schema", entry.name),
+        "Revoke that grant, and grant the privileges on each of the other tables."));
+  }
+
+  bool names_privilege(sql::Privilege one) const {
+    return std::ranges::contains(change_.privileges, one) || std::ranges::contains(change_.privileges, sql::Privilege::kAll);
   }
 
   void apply(AclBinding acl) {
@@ -259,8 +280,7 @@ class GrantPlanner {
     bool keeps_describe = false;
     for (const sql::Privilege one : sql::kRowPrivileges) {
       const AclBinding acl = allowing(principal, kAclWrite, resource_of(entry, one));
-      if (std::ranges::contains(change_.privileges, one) || std::ranges::contains(change_.privileges, sql::Privilege::kAll))
-        apply(acl);
+      if (names_privilege(one)) apply(acl);
       keeps_describe = keeps_describe || (change_.action == AccessAction::kRevoke && results_in(acl));
     }
     if (!keeps_describe) apply(allowing(principal, kAclDescribe, resource_of(entry)));

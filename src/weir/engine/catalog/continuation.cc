@@ -7,7 +7,10 @@
 
 #include "weir/alert/firing/timer_update.h"
 #include "weir/alert/input_conversion.h"
+#include "weir/connect/sink/outbox_conversion.h"
 #include "weir/engine/catalog/definitions.h"
+#include "weir/engine/catalog/output_effects.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/takeover/compare_plans.h"
 #include "weir/streams/takeover/step_values.h"
@@ -74,7 +77,8 @@ RowMapping view_copy_mapping(const Takeover& view) {
 
 // The delay and the cooldown of an alert may differ, because its timers can be updated.
 bool has_same_output(const DataflowDefinition& old, const DataflowDefinition& next) {
-  if (!next.is_alert()) return output_text(old) == output_text(next);
+  // With keep_history, the user says that the target has what the sink has written.
+  if (!next.is_alert()) return output_text(old) == output_text(next) && (!has_other_location(old, next) || next.keeps_history);
   const auto& before = std::get<alert::Definition>(old.definition);
   const auto& after = std::get<alert::Definition>(next.definition);
   return before.key == after.key && before.row_key == after.row_key;
@@ -199,8 +203,12 @@ class ContinuationPlanner {
     if (is_same && !takeover.may_retract_unchecked) return {};
     if (!may_differ || !appends_records(next_) || takeover.may_retract_unchecked) return cannot_continue("its result differs");
     // Unsent rows get the current schema when they leave the outbox.
-    if (!has_same_columns && (sink_->connector != nullptr || sink_->encoder != nullptr))
-      return cannot_continue("the columns of its target differ");
+    if (!has_same_columns && (sink_->connector != nullptr || sink_->encoder != nullptr)) {
+      const bool sends_json = sink_->connector != nullptr && !sink_->connector->stores_progress();
+      auto widened = sends_json ? connect::widening_conversions(old_.plan()->schema, next_.plan()->schema) : std::nullopt;
+      if (!widened) return cannot_continue("the columns of its target differ");
+      takeover.own_tables = std::move(*widened);
+    }
     takeover.is_from_now_on = true;
     return {};
   }

@@ -9,11 +9,11 @@
 #include "weir/base/topic_name.h"
 #include "weir/client/admin.h"
 #include "weir/engine/catalog/acl_set.h"
+#include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
-#include "weir/sql/parser/print.h"
 #include "weir/sql/statement_options.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/table_text.h"
@@ -82,6 +82,20 @@ std::vector<sql::Statement> drops_and_tables_in(const sql::SourceText& text) {
   return found;
 }
 
+// A grant on a schema must not open them unnoticed (grant_plan.cc).
+void note_former_outputs(const Objects& before, Objects& next) {
+  for (const auto& [name, old] : before.catalog.all()) {
+    const sql::ObjectPtr now = next.catalog.find(name);
+    for (const auto topic : {&sql::Object::topic, &sql::Object::dead_letter_topic, &sql::Object::late_topic}) {
+      const std::string& written = (*old).*topic;
+      const bool is_output = topic != &sql::Object::topic || old->kind == sql::ObjectKind::kSink ||
+                             old->source_connector != nullptr || !old->parent.empty();
+      if (is_output && written.contains('.') && (now == nullptr || (*now).*topic != written))
+        TopicNotes(next.file.table_topics, written).set(TableTopic::Fact::kFormerOutput);
+    }
+  }
+}
+
 // A generated name is never used again.
 Task<Result<void>> delete_topic_acls(client::Cluster* cluster, std::string topic, client::Patience patience) {
   const client::AclFilter filter{.resource_type = kAclTopic, .resource = std::move(topic), .pattern_type = kAclLiteral};
@@ -115,7 +129,12 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
   if (extent && !is_taken) notes.check_id(extent->id);
   const bool is_known = notes.find(TableTopic::Fact::kCreated) != nullptr;
   const bool is_truncated = notes.find(TableTopic::Fact::kTruncated) != nullptr;
-  if (is_known && (is_taken || (has_records && (is_truncated || old_rows == OldRows::kAvoid)))) {
+  bool is_avoided = is_taken || (has_records && (is_truncated || old_rows == OldRows::kAvoid));
+  if (is_truncated && !is_avoided) {
+    const Result<TopicAccess> access = co_await read_topic_access(&context_, table);
+    is_avoided = access && *access == TopicAccess::kReadOnly;
+  }
+  if (is_known && is_avoided) {
     std::string topic = generate_topic_name(context_.env, table);
     choice->topics.push_back({topic, true});
     choice->notices[table] = as_warnings(fmt::format(
@@ -128,15 +147,8 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
     co_return topic;
   }
   if (extent && !extent->exists()) notes.set(TableTopic::Fact::kCreated);
-  if (!has_records) co_return table;
-  if (is_known && old_rows == OldRows::kWarn) {
-    choice->warnings[table] = as_warnings(fmt::format(
-        "table \"{}\" has the rows of the dropped table with this name, because they are still in its topic. To start empty, "
-        "run TRUNCATE {}",
-        table, sql::print_name(table)));
-  } else {
+  if (has_records)
     choice->notices[table] = as_warnings(fmt::format("table \"{0}\" contains the records that topic \"{0}\" already has", table));
-  }
   co_return table;
 }
 
@@ -183,10 +195,9 @@ Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Ca
         return other.value->kind == sql::ObjectKind::kTable && other.value->topic == name && other.key != name &&
                !gone.contains(other.key);
       });
-      const OldRows old_rows = is_taken                             ? OldRows::kRenamed
-                               : is_unit                            ? OldRows::kAdopt
-                               : asks_for_empty_table(text, *table) ? OldRows::kAvoid
-                                                                    : OldRows::kWarn;
+      const OldRows old_rows = is_taken                                         ? OldRows::kRenamed
+                               : !is_unit && asks_for_empty_table(text, *table) ? OldRows::kAvoid
+                                                                                : OldRows::kStay;
       topic = co_await choose_new(name, old_rows, &choice);
     }
     if (named == nullptr) topics[name] = topic;
@@ -202,6 +213,7 @@ void DefaultTopics::record(std::vector<TableTopic> chosen, Objects& next) {
   std::vector<TableTopic>& topics = next.file.table_topics = std::move(chosen);
   std::erase_if(topics, [&](const TableTopic& entry) { return deleted_.contains(entry.name); });
   std::erase_if(deleted_, [&](const std::string& topic) { return !is_table_topic(store_.objects().file, topic); });
+  note_former_outputs(store_.objects(), next);
   if (topics.size() > kTableTopicsMax) topics.erase(topics.begin(), topics.end() - kTableTopicsMax);
   next_check_ = {};
 }

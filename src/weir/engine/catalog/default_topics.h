@@ -44,9 +44,8 @@ class DefaultTopics {
 
  private:
   enum class OldRows : uint8_t {
-    kAdopt,    // a unit declares the table again
-    kWarn,     // they are adopted with a warning
-    kAvoid,    // the table starts empty
+    kStay,     // the table uses the topic, and table_redefinition.h decides whether it has them
+    kAvoid,    // the table gets another topic
     kRenamed,  // another table still has them
   };
   // Returns the topic of a new table. `old_rows` applies if its default topic was created for an earlier table.

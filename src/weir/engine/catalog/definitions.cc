@@ -82,6 +82,7 @@ std::vector<size_t> significant_columns(const DataflowDefinition& dataflow, cons
 // Everything that determines a dataflow's rows, except its sources.
 std::string dataflow_text(const DataflowDefinition& dataflow) {
   std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema) + output_text(dataflow);
+  if (dataflow.connector() != nullptr) text += dataflow.connector()->location_text();
   for (const streams::ViewLayout& view : dataflow.views)
     text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
   return text;
@@ -120,7 +121,8 @@ std::string output_text(const DataflowDefinition& dataflow) {
   } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
     text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
                         sink->is_transactional ? " in transactions" : "");
-    if (sink->connector != nullptr) text += "connector " + sink->connector->target_text() + connect::rows_of(*sink).layout_text();
+    if (sink->connector != nullptr)
+      text += "connector " + sink->connector->protocol_text() + connect::rows_of(*sink).layout_text();
     if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
     if (sink->named_key) text += fmt::format(" named key {}", fmt::join(*sink->named_key, " "));
     text += streams::encoder_text(sink->encoder.get());
@@ -128,11 +130,6 @@ std::string output_text(const DataflowDefinition& dataflow) {
     text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
   }
   return text;
-}
-
-std::string_view connector_option_value(const streams::ConnectorOptions& options, std::string_view name) {
-  const auto found = std::ranges::find(options.others, name, &streams::ConnectorOption::name);
-  return found == options.others.end() ? std::string_view() : found->value;
 }
 
 alert::Definition alert_of(const sql::CreateAlert& made) {

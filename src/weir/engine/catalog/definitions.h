@@ -42,7 +42,8 @@ std::string state_signature(const DataflowDefinition& dataflow);
 // Returns a signature that is equal for two dataflows that compute the same rows. Source columns that a dataflow does not read
 // are ignored.
 std::string result_signature(const DataflowDefinition& dataflow);
-// Parts of those signatures. The first is the key of a dataflow, with the target of a sink or the times of an alert.
+// Parts of those signatures. The first is the key of a dataflow, with the topic or the connector of a sink or the times of an
+// alert.
 std::string output_text(const DataflowDefinition& dataflow);
 // The options with which a source reads its topic, without the list of columns.
 std::string source_options_text(const streams::SourceDefinition& source);
@@ -50,8 +51,6 @@ std::string source_options_text(const streams::SourceDefinition& source);
 std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns);
 
 alert::Definition alert_of(const sql::CreateAlert& made);
-// Empty if the option is not set.
-std::string_view connector_option_value(const streams::ConnectorOptions& options, std::string_view name);
 
 // The sources and dataflows that a list of statements defines. A copy takes constant time.
 class Definitions {

@@ -8,6 +8,7 @@
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/state_reuse.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/takeover/step_values.h"
 
 namespace weir::engine {
@@ -37,6 +38,7 @@ Result<ObjectChange> EditPlanner::place(ObjectEntry& entry, const ObjectEntry* o
   entry.recipe = {};
   entry.frozen.reset();
   WEIR_CHECK(decide(subject));
+  WEIR_CHECK(check_no_repeated_rows(subject));
   if (subject.change.effect != ObjectChange::Effect::kNone) subject.change.target = target_name_of(*subject.running);
   if (replaced_.contains(entry.name) && !continuations_.contains(entry.name)) differing_.insert(entry.name);
   if (differing_.contains(entry.name)) diverging_.insert(entry.name);
@@ -59,8 +61,7 @@ Result<void> EditPlanner::decide(Subject& subject) {
   if (is_reused) return {};
   if (subject.old == nullptr && subject.entry.kind == sql::ObjectKind::kSink && !request_.accepts_all)
     WEIR_CHECK(check_new_sink(subject.entry));
-  rebuild(subject);
-  return {};
+  return rebuild(subject);
 }
 
 Result<bool> EditPlanner::reuse_state(Subject& subject) {
@@ -83,7 +84,7 @@ Result<bool> EditPlanner::reuse_state(Subject& subject) {
   if (!kept || should_move) continued = old == nullptr ? find_renamed_view(entry) : find_continuation(*old, entry);
   if (saved && !(continued && prefers_continuation(subject, *continued, *saved->version))) {
     restore(subject, *saved);
-  } else if (continued && should_continue(subject, *continued)) {
+  } else if (continued && (should_continue(subject, *continued) || (!kept && has_appended_rows(subject)))) {
     take_over(subject, *continued);
   } else if (kept) {
     keep(subject, {old, *kept});
@@ -127,7 +128,8 @@ VersionIds EditPlanner::awaited_edits(Subject& subject) const {
   subject.is_accepted = is_released || request_.accepts_all || !request_.has_versions;
   const std::vector<std::string> lossy = upstream_among(name, lossy_);
   if (!subject.old->frozen && (lossy.empty() || subject.running == nullptr)) return {};
-  if (subject.running != nullptr && !has_same_target(*subject.running, next_.definitions.for_job(name, std::nullopt))) return {};
+  if (subject.running != nullptr && !may_have_same_target(*subject.running, next_.definitions.for_job(name, std::nullopt)))
+    return {};
   VersionIds edits = subject.old->frozen ? subject.old->frozen->awaited : VersionIds();
   edits.erase(name);  // rebuild() finds out whether its own loss remains
   std::erase_if(edits, [&](const auto& edit) { return std::ranges::count(restored_, edit) > 0; });
@@ -268,6 +270,9 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
   std::string loss = find_loss(
       {before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_, request_.copied_table, request_.truncated_table},
       old, wanted);
+  if (loss.empty() && has_undelivered_rows && needs_history && wanted.connector() != nullptr &&
+      wanted.connector()->writes_documents())
+    return "its index has yet to accept changes, and a rebuilt sink deletes no documents";
   if (has_undelivered_rows && !loss.empty()) loss += ", and the rows that its target has yet to accept would be discarded";
   return loss;
 }

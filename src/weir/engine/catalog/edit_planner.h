@@ -6,7 +6,8 @@
 //   continued  its state can be converted (continuation.h); it moves to a new job
 //   rebuilt    it starts without state in a new job; an old view serves reads until the new one has caught up
 //
-// The old version of a view is saved whenever the edit could not be undone otherwise.
+// The old version of a view is saved whenever the edit could not be undone otherwise. An edit that would make a sink repeat rows
+// is rejected, unless it is accepted.
 //
 // Owner: plan_change(), which calls place() in dependency order, and then finish().
 #pragma once
@@ -69,11 +70,16 @@ class EditPlanner {
   void keep(Subject& subject, const Reuse& reuse);
   void restore(Subject& subject, const Reuse& reuse);
   void take_over(Subject& subject, const Reuse& reuse);
-  void rebuild(Subject& subject);
+  Result<void> rebuild(Subject& subject);
   void start_fresh(ObjectEntry& entry, const ObjectEntry* old);
   uint64_t new_job_for(const ObjectEntry& entry, const ObjectEntry* old);
   std::optional<std::vector<std::string>> not_inlined_by(const ObjectEntry& entry, uint64_t job) const;
   bool rereads_same_rows(const Subject& subject, const DataflowDefinition& wanted) const;
+  ObjectChange::Effect effect_of_rebuild(const Subject& subject) const;
+  Result<void> check_no_repeated_rows(const Subject& subject) const;
+  bool gets_old_rows(const std::string& name) const;
+  bool has_appended_rows(const Subject& subject) const;
+  bool rereads_records(const std::string& name) const;
   void note_loss(Subject& subject, std::string loss);
 
   // Whether `reader` gets another version of the view than the one that it has read. `changed` has the candidates.

@@ -9,6 +9,7 @@
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/state_reuse.h"
+#include "weir/engine/query_error.h"
 
 namespace weir::engine {
 namespace {
@@ -49,6 +50,12 @@ bool protects_results(const DataflowDefinition& running, const DataflowDefinitio
          object.alert_kind == sql::AlertKind::kNotification;
 }
 
+std::string_view moved_target_hint(const DataflowDefinition& running, const DataflowDefinition& wanted) {
+  return has_other_location(running, wanted)
+             ? "If the new target has the rows that the sink has written, add on_change = 'keep_history'. "
+             : "";
+}
+
 }  // namespace
 
 void EditPlanner::wait(Subject& subject, VersionIds awaited) {
@@ -73,6 +80,8 @@ void EditPlanner::keep(Subject& subject, const Reuse& reuse) {
   take_state_of(old, reuse.recipe, subject.entry);
   const bool receives_difference = sees_any_change(old, differing_);
   if (old.is_output() && receives_difference) subject.change.effect = effect_of(*subject.running, nullptr);
+  if (subject.change.effect == ObjectChange::Effect::kRepeatsRecords && !gets_old_rows(old.name))
+    subject.change.effect = ObjectChange::Effect::kNone;
   if (!old.is_view()) return;
   if (receives_difference) differing_.insert(subject.entry.name);
   if (sees_any_change(old, diverging_)) diverging_.insert(subject.entry.name);
@@ -141,10 +150,6 @@ void EditPlanner::take_over(Subject& subject, const Reuse& reuse) {
     return continuations_.contains(view) && shortens_ttl(*before_.entry(view), *next_.entry(view));
   };
   if (entry.is_output()) {
-    // An exact edit can only remove rows of an append-only view.
-    if (subject.change.effect == ObjectChange::Effect::kRepeatsRecords &&
-        upstream_among(entry.name, plan_.new_dataflows).empty() && restored_.empty())
-      subject.change.effect = ObjectChange::Effect::kNone;
     const bool loses_rows = shortens_ttl(old, entry) || std::ranges::any_of(inlined_by(old), expires_earlier);
     if (loses_rows && effect_of(wanted, nullptr) == ObjectChange::Effect::kOverwritesRows)
       subject.change.effect = ObjectChange::Effect::kOverwritesRows;
@@ -169,7 +174,7 @@ void EditPlanner::take_over(Subject& subject, const Reuse& reuse) {
     edit_.save(old, is_exact ? FrozenVersion::Cause::kNarrowed : FrozenVersion::Cause::kFromNowOn);
 }
 
-void EditPlanner::rebuild(Subject& subject) {
+Result<void> EditPlanner::rebuild(Subject& subject) {
   ObjectEntry& entry = subject.entry;
   const ObjectEntry* const old = subject.old;
   subject.change.action = old == nullptr ? ObjectChange::Action::kCreated : ObjectChange::Action::kRebuilt;
@@ -184,12 +189,73 @@ void EditPlanner::rebuild(Subject& subject) {
       subject.change.loss = "notify_existing = false would skip the rows that appear during its pause; resume it first";
     subject.change.loses_records = !subject.change.loss.empty();
     if (subject.change.loses_records && !subject.is_accepted &&
-        protects_results(*subject.running, wanted, *next_.catalog.find(entry.name)))
-      return wait(subject, {{entry.name, old->frozen ? old->frozen->since_us : edit_.id}});
-    subject.change.effect = effect_of(*subject.running, &wanted);
+        protects_results(*subject.running, wanted, *next_.catalog.find(entry.name))) {
+      // A client would not notice that the sink stays on the old target.
+      if (old->sql != entry.sql && has_other_location(*subject.running, wanted)) {
+        return fail(query_error(
+            SqlState::kObjectNotInPrerequisiteState,
+            fmt::format("sink \"{}\" cannot write all of its rows to the new target: {}", entry.name, subject.change.loss),
+            fmt::format("{}To accept the loss, use weir sql load --yes.", moved_target_hint(*subject.running, wanted))));
+      }
+      wait(subject, {{entry.name, old->frozen ? old->frozen->since_us : edit_.id}});
+      return {};
+    }
+    subject.change.effect = effect_of_rebuild(subject);
     if (rereads_same_rows(subject, wanted)) subject.change.effect = ObjectChange::Effect::kNone;
   }
   start_fresh(entry, old);
+  return {};
+}
+
+Result<void> EditPlanner::check_no_repeated_rows(const Subject& subject) const {
+  const std::string& name = subject.entry.name;
+  if (subject.change.effect != ObjectChange::Effect::kRepeatsRecords || subject.change.action == ObjectChange::Action::kWaiting ||
+      subject.is_accepted || !rereads_records(name))
+    return {};
+  const bool has_edited_view = !upstream_among(name, diverging_).empty() && request_.reverted.empty() && request_.rebuilt.empty();
+  return fail(query_error(
+      SqlState::kObjectNotInPrerequisiteState,
+      fmt::format("sink \"{}\" would write rows again that {} already has", name, target_name_of(*subject.running)),
+      fmt::format("{}To write them again, use weir sql load --yes, with a file or -e STATEMENT.",
+                  has_edited_view ? "To apply the edit of a view only to new records, give it on_change = 'keep_history'. "
+                                  : moved_target_hint(*subject.running, next_.definitions.for_job(name, std::nullopt)))));
+}
+
+// Whether an edit of its views gives a reader other versions of their old rows. An exact one can only remove rows.
+bool EditPlanner::gets_old_rows(const std::string& name) const {
+  const auto changes_values = [&](const std::string& view) {
+    const auto continued = continuations_.find(view);
+    return continued != continuations_.end() && continued->second.takeover->result.changes_values;
+  };
+  return !upstream_among(name, plan_.new_dataflows).empty() || !restored_.empty() ||
+         std::ranges::any_of(upstream_among(name, differing_), changes_values);
+}
+
+ObjectChange::Effect EditPlanner::effect_of_rebuild(const Subject& subject) const {
+  using Effect = ObjectChange::Effect;
+  if (subject.running == nullptr) return Effect::kNone;
+  const DataflowDefinition wanted = next_.definitions.for_job(subject.entry.name, std::nullopt);
+  const Effect effect = effect_of(*subject.running, &wanted);
+  return effect == Effect::kRepeatsRecords && !rereads_records(subject.entry.name) ? Effect::kNone : effect;
+}
+
+// Whether the subject is an append-only sink whose rebuild would repeat rows, or discard undelivered ones.
+bool EditPlanner::has_appended_rows(const Subject& subject) const {
+  if (subject.running == nullptr || subject.entry.kind != sql::ObjectKind::kSink) return false;
+  return effect_of_rebuild(subject) == ObjectChange::Effect::kRepeatsRecords ||
+         (appends_records(*subject.running) && request_.facts->dataflow(subject.entry.name).has_undelivered_rows);
+}
+
+// Whether the new definition would read a record that the old one may have read.
+bool EditPlanner::rereads_records(const std::string& name) const {
+  const ObjectEntry& old = *before_.entry(name);
+  const Names earlier = input_topics_of(old.frozen || old.has_dropped_input() ? catalog_of(old.recipe) : before_.catalog, name);
+  const Names later = input_topics_of(next_.catalog, name);
+  if (request_.facts == nullptr || later.empty() || dependencies_of(next_.catalog, name).contains(request_.copied_table))
+    return true;
+  return std::ranges::count_if(later, [&](const std::string& topic) {
+           return earlier.contains(topic) && request_.facts->topic(topic).may_have_records();
+         }) > 0;
 }
 
 // Whether a rebuilt sink or alert only reads the same rows again, from views that have other columns or a definition from now on.

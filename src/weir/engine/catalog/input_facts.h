@@ -2,6 +2,7 @@
 // lacks facts about, and is repeated once those have been read.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -24,6 +25,11 @@ struct TopicFacts {
     std::optional<int64_t> newest_ms = {};  // its greatest timestamp
   };
   enum class State : uint8_t { kUnknown, kAbsent, kPresent };
+
+  bool may_have_records() const {
+    return state == State::kUnknown || std::ranges::any_of(partitions, [](const Partition& one) { return one.end > one.start; });
+  }
+
   State state = State::kUnknown;
   Uuid id = {};
   std::vector<Partition> partitions = {};

@@ -168,6 +168,7 @@ struct TableTopic {
     kDroppedField,   // ALTER TABLE has dropped the column with the field `column`
     kMovedFrom,      // ALTER TABLE has copied the rows of the table `column` here from the topic `value`
     kOfCopy,         // an isolated load has written to the topic with the ID `value`
+    kFormerOutput,   // a sink or a source that was dropped or edited has written to it
     kUnknown,        // of a later release; `value` is its text
   };
   std::string name;

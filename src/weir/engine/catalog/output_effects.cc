@@ -4,13 +4,45 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
+#include "weir/http/url.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
+namespace {
+
+// The part of the target's name that all its spellings share.
+std::string target_stem(const DataflowDefinition& sink) {
+  const streams::ConnectorSinkDefinition& connector = *sink.connector();
+  if (connector.writes_documents()) {
+    const std::string path = http::Url::parse(connector.options.value_of("url")).value_or(http::Url()).target;
+    return path.substr(0, path.find('?'));
+  }
+  if (!connector.stores_progress()) return "";
+  const std::string_view table =
+      connector.options.value_of("table").empty() ? std::string_view(sink.name) : connector.options.value_of("table");
+  std::string stem = ascii_lower(table.substr(table.rfind('.') + 1));
+  std::erase(stem, '"');
+  return stem;
+}
+
+}  // namespace
 
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
   // Another URL may still lead to the same table.
   return target_name_of(old) == target_name_of(next);
+}
+
+bool may_have_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
+  if (has_same_target(old, next)) return true;
+  return old.connector() != nullptr && next.connector() != nullptr &&
+         old.connector()->options.connector.value == next.connector()->options.connector.value &&
+         target_stem(old) == target_stem(next);
+}
+
+bool has_other_location(const DataflowDefinition& old, const DataflowDefinition& next) {
+  return old.connector() != nullptr && next.connector() != nullptr &&
+         old.connector()->location_text() != next.connector()->location_text();
 }
 
 ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt) {
@@ -18,10 +50,10 @@ ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefi
   const DataflowDefinition& next = rebuilt == nullptr ? old : *rebuilt;
   if (next.is_alert()) return Effect::kMayNotify;
   const auto* const sink = std::get_if<streams::SinkDefinition>(&next.definition);
-  if (sink == nullptr || sink->writes_dead_letters || !has_same_target(old, next)) return Effect::kNone;
+  if (sink == nullptr || sink->writes_dead_letters || !may_have_same_target(old, next)) return Effect::kNone;
   if (const streams::ConnectorSinkDefinition* const connector = next.connector(); connector != nullptr && rebuilt != nullptr) {
-    const std::string_view existing_rows = connector_option_value(connector->options, "existing_rows");
-    const std::string_view if_exists = connector_option_value(connector->options, "if_exists");
+    const std::string_view existing_rows = connector->options.value_of("existing_rows");
+    const std::string_view if_exists = connector->options.value_of("if_exists");
     if (existing_rows == "delete" || if_exists == "replace") return Effect::kOverwritesRows;
     if (connector->can_resume && old.connector()->can_resume) return Effect::kNone;
     const bool appends =
@@ -38,10 +70,10 @@ std::string target_name_of(const DataflowDefinition& output) {
   if (sink == nullptr) return "";
   if (sink->connector == nullptr) return fmt::format("topic \"{}\"", sink->topic);
   if (!sink->connector->stores_progress()) {
-    const std::string_view url = connector_option_value(sink->connector->options, "url");
+    const std::string_view url = sink->connector->options.value_of("url");
     return fmt::format("URL \"{}\"", url.substr(0, url.find('?')));
   }
-  const std::string_view table = connector_option_value(sink->connector->options, "table");
+  const std::string_view table = sink->connector->options.value_of("table");
   return fmt::format("table \"{}\"", table.empty() ? std::string_view(output.name) : table);
 }
 

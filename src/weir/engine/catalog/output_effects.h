@@ -10,6 +10,10 @@ namespace weir::engine {
 
 // Always true for two alerts.
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next);
+// Also true for another spelling of the target, and for any two URLs that may lead to the same service.
+bool may_have_same_target(const DataflowDefinition& old, const DataflowDefinition& next);
+// Whether both have a connector, and its URL or table differs.
+bool has_other_location(const DataflowDefinition& old, const DataflowDefinition& next);
 // Null `rebuilt`: it keeps its state, and receives the difference of a view.
 ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt);
 // 'topic "a"' or 'table "b"'. Empty for an alert. Never contains a URL, which may be secret.

@@ -11,6 +11,8 @@
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/system_views.h"
+#include "weir/sql/table_text.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::engine {
 namespace {
@@ -67,6 +69,13 @@ sql::ObjectPtr rejecting_existing_keys(const sql::Object& table) {
   auto changed = std::make_shared<sql::Object>(table);
   changed->table = std::move(constraints);
   return changed;
+}
+
+// The records before the start of a table are those of a dropped one.
+bool moves_table_start(const sql::Object& old, const sql::Object& next) {
+  if (old.table == nullptr) return false;
+  const std::optional<std::string> start = sql::TableText(old.text).option(streams::kTableStartOption);
+  return start && sql::TableText(next.text).option(streams::kTableStartOption).value_or(*start) != *start;
 }
 
 }  // namespace
@@ -312,7 +321,7 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
       const Names may = co_await granted(caller, std::move(required));
       if (may.empty()) co_return fail(permission_denied(*caller, {auth::Permission::kCreate, topic}));
     }
-    if (!is_relation || owns_topic) continue;
+    if (!is_relation || (owns_topic && !(keeps_topic && moves_table_start(*old, *object)))) continue;
     // The privileges of the relation, or of its schema, extend to the topic from now on.
     std::vector<RequiredPrivilege> required;
     if (old != nullptr || !has_new_topic) required.push_back({auth::Permission::kRead, object->topic});

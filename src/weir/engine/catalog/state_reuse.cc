@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/continuation.h"
+#include "weir/sql/parser/query_syntax.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/table_text.h"
@@ -206,6 +207,18 @@ Names dependencies_of(const sql::Catalog& catalog, std::string_view name, const 
     }
   }
   return found;
+}
+
+Names input_topics_of(const sql::Catalog& catalog, std::string_view name) {
+  Names topics;
+  for (const std::string& input : dependencies_of(catalog, name)) {
+    const sql::ObjectPtr object = catalog.find(input);
+    if (object != nullptr && !object->topic.empty())
+      topics.insert(object->topic);
+    else if (input.starts_with(sql::kTopicsSchema))
+      topics.insert(input.substr(sql::kTopicsSchema.size()));
+  }
+  return topics;
 }
 
 void keep_planner_versions(const Objects& before, const Names& defined, bool may_continue, ObjectsFile& file) {

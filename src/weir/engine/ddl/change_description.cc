@@ -79,9 +79,7 @@ std::string change_remedy(const ObjectChange& change) {
     return fmt::format("; to accept, run {}", alter_statement(entry, "ACCEPT"));
   if (change.is_saved && change.action != ObjectChange::Action::kRestored)
     return fmt::format("; to return to it, run {}", alter_statement(entry, "REVERT"));
-  return change.action == ObjectChange::Action::kRebuilt && change.effect == ObjectChange::Effect::kRepeatsRecords
-             ? "; with on_change = 'keep_history', a sink writes only new records"
-             : "";
+  return "";
 }
 
 }  // namespace

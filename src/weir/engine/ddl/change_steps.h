@@ -87,6 +87,15 @@ Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan);
 Task<void> report_missing_fields(EngineContext* context, const ObjectStore* store, const ChangePlan* plan,
                                  const std::vector<sql::Prepared>* prepared, std::vector<StatementResult>* results);
 
+// --- new_alerts.cc ---
+// Checks and lists the alerts that a change creates. Performs no I/O.
+
+// Ten random hexadecimal digits, or 0 if no statement creates an alert.
+uint64_t new_message_tag(const std::vector<sql::Prepared>& prepared, runtime::Environment& env);
+// An alert that is stored already stays valid, even if a later release would reject its notifications.
+Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before, std::string_view console_url);
+std::vector<DataflowDefinition> new_notifying_alerts(const ChangePlan& plan);
+
 // --- recovered_outputs.cc ---
 // Recognizes a new sink whose topic came from another cluster without the state of the sink that had written it.
 

@@ -6,7 +6,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/alert/delivery/messages.h"
 #include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/access/acl_upkeep.h"
@@ -41,36 +40,6 @@ constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
 constexpr std::string_view kMovedColumns = "an endpoint would insert or return other columns; list them in its statement";
-
-// Ten random hexadecimal digits, or 0 if no statement creates an alert.
-uint64_t new_message_tag(const std::vector<sql::Prepared>& prepared, runtime::Environment& env) {
-  constexpr uint64_t kTagMin = uint64_t{1} << 39;
-  const auto is_alert = [](const sql::Prepared& one) { return std::holds_alternative<sql::CreateAlert>(one.what); };
-  return std::ranges::any_of(prepared, is_alert) ? kTagMin + env.random.word() % kTagMin : 0;
-}
-
-// An alert that is stored already stays valid, even if a later release would reject its notifications.
-Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before, std::string_view console_url) {
-  for (const ObjectChange& change : plan.changes) {
-    const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
-    const ObjectEntry* const old = before.entry(change.name);
-    if (dataflow == nullptr || !dataflow->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql))
-      continue;
-    WEIR_CHECK(alert::check_console_url(std::get<alert::Definition>(dataflow->definition), console_url));
-    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->definition)));
-  }
-  return {};
-}
-
-std::vector<DataflowDefinition> new_notifying_alerts(const ChangePlan& plan) {
-  std::vector<DataflowDefinition> alerts;
-  for (const ObjectChange& change : plan.changes) {
-    const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
-    if (change.action != ObjectChange::Action::kCreated || dataflow == nullptr || !dataflow->is_alert()) continue;
-    if (!std::get<alert::Definition>(dataflow->definition).notifications.empty()) alerts.push_back(*dataflow);
-  }
-  return alerts;
-}
 
 // The caller has been authorized to replace the object, so the error reveals nothing.
 Result<void> check_replaced_version(const std::string& version, const std::vector<sql::Prepared>& prepared,
@@ -303,6 +272,11 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   apply_pauses(text.prepared, plan->next.file);
   if (plan->next.file.objects.empty() && store_.objects().file.is_empty()) co_return std::move(text.results);
 
+  if (!options.accepts) WEIR_CO_CHECK(check_dropped_outputs(*deployment_, *plan, text.prepared));
+  if (topic.drain != nullptr && !options.dry_run && !options.accepts) {
+    *topic.drain = plan_drain(store_.objects(), *plan, edit);
+    if (!topic.drain->empty()) co_return std::move(text.results);
+  }
   estimate_affected_rows(*deployment_, plan->changes);
   if (options.is_strict) WEIR_CO_CHECK(co_await check_strict(plan->changes, &edit.dropped, caller));
   std::vector<ObjectChange> visible = plan->changes;
@@ -341,12 +315,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));  // with the notes about tables
   co_await record_first_offsets(&context_, &*plan);
   WEIR_CO_CHECK(co_await offset_groups_.prepare_change(&*plan));
-  WEIR_CO_CHECK(co_await topic.check_copy(&context_));
   WEIR_ASSERT(!topic.awaits_copy() && !options.dry_run);
-  const Result<void> applied = co_await deployment_->apply(change);
-  indexes_.update(deployment_->jobs());
-  WEIR_CO_CHECK(applied);
-  co_await remove_ended_privileges(&context_, std::move(acls.removed));
+  WEIR_CO_CHECK(co_await store_change(&change, std::move(acls), &topic));
   co_return std::move(text.results);
 }
 

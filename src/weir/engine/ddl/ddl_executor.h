@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/engine/access/acl_effects.h"
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/file_edit.h"
@@ -52,6 +53,7 @@ class DdlExecutor {
                                                           TopicSwitch topic);
   Task<Result<std::vector<StatementResult>>> execute_resolved(ChangeText* input, ExecuteOptions options,
                                                               const auth::Caller* caller, TopicSwitch topic);
+  Task<Result<void>> store_change(const DdlChange* change, AclChanges acls, TopicSwitch* topic);
   // Executes a text that contains ALTER ... RENAME TO. Consecutive renames are one change.
   Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
                                                              const auth::Caller* caller);

@@ -286,9 +286,7 @@ Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan) {
         }
         add_topic_offsets(source.topic, topics[source.topic], is_lookup || source.range.starts_at_log_end,
                           is_lookup ? history.lookup_ends : history.first);
-        // The owner and the readers of the dataflow may be entitled to only the current rows of a table.
-        if (!is_lookup && !source.key.empty() && context->options.authorizer != nullptr)
-          add_topic_offsets(source.topic, topics[source.topic], true, history.table_ends);
+        if (!is_lookup && !source.key.empty()) add_topic_offsets(source.topic, topics[source.topic], true, history.table_ends);
       }
     }
   }

@@ -1,6 +1,7 @@
 #include "weir/engine/ddl/table_rebuild.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "weir/client/admin.h"
 #include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/ddl/output_drain.h"
+#include "weir/engine/query_error.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statement_rewrite.h"
@@ -92,33 +94,16 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
                                "before; use CREATE OR REPLACE TABLE with another topic",
                                table.name));
   }
+  WEIR_CO_CHECK(check_no_sink_writes(table, engine->store.objects().catalog));
   const bool keeps_old_topic = !old->is_generated && generated_topic_prefix(table.topic).empty();
   const std::string topic = generate_topic_name(engine->context.env, table.name);
   const ExecuteOptions options{.request = queries->request, .accepts = engine->accepts};
   sql::TableText moved(sql::with_table_topic(table.text, topic));
   moved.drop_option(streams::kTableStartOption);
   const std::string definition = sql::as_table_replacement(moved.text());
-  TopicSwitch change{topic, stored};
-  std::shared_ptr<const void> lock;
-  std::vector<std::string> outputs = outputs_to_drain(engine->store.objects().catalog, name);
-  if (!engine->accepts && !outputs.empty()) {
-    const runtime::StopToken stop = queries->request->stop.token();
-    WEIR_CO_TRY(lock, co_await engine->queries.writer().lock(table.topic, stop));
-    WEIR_CO_TRY(change.drained, co_await committed_extent(&engine->context, table.topic, stop));
-    WEIR_CO_CHECK(co_await drain_outputs(&engine->context, engine->deployment, &engine->privileges, name, std::move(outputs),
-                                         &queries->caller, stop));
-  }
-  WEIR_CO_TRY(StatementResults results, co_await engine->ddl.execute(definition, options, &queries->caller, change));
+  const TopicSwitch change{topic, stored};
+  WEIR_CO_TRY(StatementResults results, co_await execute_after_drain(*engine, definition, options, &queries->caller, change));
   results.front().tag = "TRUNCATE TABLE";
-  if (change.drained) {
-    const Result<TopicExtent> after = co_await read_topic_extent(&engine->context, table.topic);
-    if (after && after->exists() && after->ends != change.drained->ends)
-      append_warning(
-          results.front().warnings,
-          fmt::format(
-              "topic \"{}\" has received records during TRUNCATE, which sinks and alerts may lack. They begin at offsets {}",
-              table.topic, fmt::join(change.drained->ends, ", ")));
-  }
   if (keeps_old_topic) {
     append_warning(
         results.front().warnings,
@@ -129,6 +114,44 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
 }
 
 }  // namespace
+
+Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& catalog) {
+  for (const auto& [name, other] : catalog.all()) {
+    if (other->topic != table.topic ||
+        (other->kind != sql::ObjectKind::kSink && other->source_connector == nullptr && other->parent.empty()))
+      continue;
+    return fail(query_error(
+        SqlState::kDependentObjectsStillExist,
+        fmt::format("cannot move table \"{}\" to a new topic, because a sink or a connector writes to its topic", table.name),
+        "Drop that first, or convert or filter the rows in a view."));
+  }
+  return {};
+}
+
+Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engine, std::string sql, ExecuteOptions options,
+                                                               const auth::Caller* caller, TopicSwitch topic) {
+  std::vector<AbandonedTopic> abandoned;
+  if (!options.skips_known_version) topic.drain = &abandoned;  // nothing runs before the startup file is loaded
+  Result<StatementResults> results = co_await engine.ddl.execute(sql, options, caller, topic);
+  if (!results || abandoned.empty()) co_return results;
+  const runtime::StopToken stop = options.request->stop.token();
+  std::map<std::string, std::shared_ptr<const void>> locks;
+  for (const AbandonedTopic& one : abandoned) {
+    const std::string& name = one.relation->topic;
+    if (!locks.contains(name)) {
+      WEIR_CO_TRY(locks[name], co_await engine.queries.writer().lock(name, stop));
+    }
+    WEIR_CO_TRY(const TopicExtent extent, co_await read_topic_extent(&engine.context, name));
+    if (!extent.exists()) continue;
+    if (topic.replaced != nullptr) {
+      WEIR_CO_TRY(topic.drained, co_await committed_extent(&engine.context, name, stop));
+    }
+    if (topic.replaced != nullptr || extent.has_records())
+      WEIR_CO_CHECK(co_await drain_outputs(&engine.context, engine.deployment, &engine.privileges, one, caller, stop));
+  }
+  topic.drain = nullptr;
+  co_return co_await engine.ddl.execute(std::move(sql), std::move(options), caller, std::move(topic));
+}
 
 bool rebuilds_table(const sql::Prepared& prepared) {
   const auto* const rows = std::get_if<sql::InsertRows>(&prepared.what);

@@ -178,7 +178,8 @@ class TableRedefiner {
     }
     if (const TableTopic* const noted = notes.find(Fact::kDefinition, table->name)) table->previous = noted->value;
     WEIR_CO_CHECK(co_await declare_partitions(table));
-    if (should_start_empty(*table)) co_return co_await start_empty(table);
+    WEIR_CO_TRY(const bool is_empty, should_start_empty(*table));
+    if (is_empty) co_return co_await start_empty(table);
     co_return co_await keep_rows(table);
   }
 
@@ -209,16 +210,23 @@ class TableRedefiner {
     co_return Result<void>();
   }
 
-  bool should_start_empty(const Definition& table) const {
-    if (!table.is_new || is_unit() || table.next.option(streams::kTableStartOption)) return false;
-    const bool is_own_topic = choice_.unnamed.contains(table.name) && table.notes.find(Fact::kCreated) != nullptr;
+  // The topic has records.
+  Result<bool> should_start_empty(const Definition& table) const {
+    if (!table.is_new || table.next.option(streams::kTableStartOption)) return false;
+    const bool is_unnamed = choice_.unnamed.contains(table.name);
+    const bool is_own_topic = is_unnamed && table.notes.find(Fact::kCreated) != nullptr;
+    const bool was_dropped = table.notes.find(Fact::kReplaceable, table.name) != nullptr;
+    if (is_unit() && !was_dropped) return false;  // a file declares its tables again at every load
     const auto& settings = text_.options.request->session.settings;
     if (const auto setting = settings.find(kRecreateTablesEmpty); setting != settings.end() && setting->second == "on")
       return is_own_topic || !table.previous.empty();
-    if (!is_own_topic || table.notes.find(Fact::kReplaceable, table.name) == nullptr) return false;
-    const Result<BoundTable> old = BoundTable::of(table.previous);
-    const Result<BoundTable> next = BoundTable::of(table.next.text());
-    return old && next && has_same_columns(*old, *next);
+    if (!is_unnamed || table.previous.empty() || (is_own_topic && was_dropped)) return is_own_topic;
+    // The records may be another program's, or a stopped reader may expect them.
+    return fail(
+        query_error(SqlState::kObjectNotInPrerequisiteState,
+                    fmt::format("topic \"{}\" still has the rows of the dropped table \"{}\"", table.notes.topic(), table.name),
+                    fmt::format("To keep them, create the table WITH (topic = '{}'). To start empty, SET {} = on.",
+                                table.notes.topic(), kRecreateTablesEmpty)));
   }
 
   // The table stays in its topic, so that Kafka clients need no change, unless the cleanup policy or the schemas would not fit.
@@ -231,7 +239,6 @@ class TableRedefiner {
 
   Task<Result<void>> start_empty(Definition* table) {
     const std::string& topic = table->notes.topic();
-    choice_.warnings.erase(table->name);
     Warnings& notices = choice_.notices[table->name];
     WEIR_CO_TRY(const bool may_store_offsets, co_await text_.deployment.supports_versions());
     if (choice_.unnamed.contains(table->name) && (!may_store_offsets || needs_new_topic(*table))) {
@@ -251,18 +258,16 @@ class TableRedefiner {
     start.until_ms = context_.env.clock.wall_ms();
     for (size_t i = 0; newest && i < newest->size(); ++i) start.until_ms = std::max(start.until_ms, (*newest)[i].timestamp);
     table->next.set_option(streams::kTableStartOption, start.text());
-    notices = as_warnings(
-        fmt::format("table \"{0}\" starts empty. To read the earlier records of its topic, create a table WITH (topic = '{1}')",
-                    table->name, topic));
+    notices = as_warnings(fmt::format(
+        "table \"{0}\" starts empty. To read the earlier records of its topic, create another table WITH (topic = '{1}')",
+        table->name, topic));
     co_return Result<void>();
   }
 
   // Adds the clauses and options with which the statement reads the records as `known` does.
   Result<void> complete(Definition& table, const sql::TableText& known) {
     const std::optional<std::string> start = known.option(streams::kTableStartOption);
-    const bool asks_for_all = table.is_new && !is_unit() && !choice_.unnamed.contains(table.name);
-    if (start && !asks_for_all && !table.next.option(streams::kTableStartOption))
-      table.next.set_option(streams::kTableStartOption, *start);
+    if (start && !table.next.option(streams::kTableStartOption)) table.next.set_option(streams::kTableStartOption, *start);
     if (!known.columns().empty()) {
       for (const std::string& name : assign_fields(table.next, known, table.notes)) report_field(table, name);
     }

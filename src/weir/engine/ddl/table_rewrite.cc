@@ -7,7 +7,6 @@
 #include "weir/client/admin.h"
 #include "weir/client/produce.h"
 #include "weir/engine/access/acl_upkeep.h"
-#include "weir/engine/query_error.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/sql/names/resolved_text.h"
 #include "weir/sql/parser/parser.h"
@@ -17,20 +16,6 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kRewriteRequestTimeMax = 30s;
-
-// Its records would no longer reach the table.
-Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& catalog) {
-  for (const auto& [name, other] : catalog.all()) {
-    if (other->topic != table.topic ||
-        (other->kind != sql::ObjectKind::kSink && other->source_connector == nullptr && other->parent.empty()))
-      continue;
-    return fail(query_error(
-        SqlState::kDependentObjectsStillExist,
-        fmt::format("cannot move table \"{}\" to a new topic, because a sink or a connector writes to its topic", table.name),
-        "Drop that first, or convert the rows in a view."));
-  }
-  return {};
-}
 
 // The new topic gets the partitions and the record size limit of the old one.
 Task<Result<void>> create_rewritten_topic(EngineContext* context, const TableRewrite* rewrite) {
@@ -57,16 +42,7 @@ Task<Result<std::vector<StatementResult>>> copy_and_switch(TableRebuild* engine,
   WEIR_CO_CHECK(co_await copy_denials(context, std::move(denied), topic.generated));
   WEIR_CO_CHECK(co_await create_rewritten_topic(context, topic.rewrite));
   WEIR_CO_CHECK(co_await copy_table_rows(context, &engine->queries, &*topic.rewrite->altered, &options));
-  WEIR_CO_TRY(std::vector<StatementResult> results,
-              co_await engine->ddl.execute(std::move(sql), options, &request.caller, topic));
-  const Result<TopicExtent> after = co_await read_topic_extent(context, old_topic);
-  if (after && after->exists() && after->ends != topic.rewrite->copied->ends) {
-    append_warning(
-        results.front().warnings,
-        fmt::format("topic \"{}\" has received records since the copy, which the table lacks. They begin at offsets {}",
-                    old_topic, fmt::join(topic.rewrite->copied->ends, ", ")));
-  }
-  co_return results;
+  co_return co_await engine->ddl.execute(std::move(sql), options, &request.caller, topic);
 }
 
 Task<void> delete_unused_copy(EngineContext* context, std::string topic) {
@@ -107,6 +83,11 @@ Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, st
   if (!results || !rewrite.altered) co_return results;
   topic.replaced = rewrite.altered->alteration->before;
   WEIR_CO_CHECK(check_no_sink_writes(*topic.replaced, engine.store.objects().catalog));
+  // The old topic becomes read-only, also for other programs.
+  if (find_table_topic(engine.store.objects().file.table_topics, {topic.replaced->topic}) == nullptr) {
+    std::vector<RequiredPrivilege> required(1, {auth::Permission::kAlter, topic.replaced->topic});
+    WEIR_CO_CHECK(co_await engine.privileges.require(&options.request->caller, std::move(required)));
+  }
   if (options.dry_run) {
     WEIR_CO_CHECK(co_await copy_table_rows(&engine.context, &engine.queries, &*rewrite.altered, &options));
   } else {

@@ -5,12 +5,29 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/query_error.h"
+#include "weir/engine/view_warnings.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/table_alteration.h"
 
 namespace weir::engine {
+namespace {
+
+Task<Result<void>> check_no_new_records(EngineContext* context, const TopicSwitch* change) {
+  const TopicExtent* const before = change->handled();
+  if (before == nullptr) co_return Result<void>();
+  WEIR_CO_TRY(const TopicExtent now, co_await read_topic_extent(context, change->replaced->topic));
+  if (now.id == before->id && now.ends == before->ends) co_return Result<void>();
+  co_return fail(query_error(
+      SqlState::kObjectInUse,
+      fmt::format("cannot {} table \"{}\", because its topic received records during the {}",
+                  change->keeps_rows ? "alter" : "truncate", change->replaced->name, change->keeps_rows ? "copy" : "statement"),
+      "Stop its writers and end their transactions, then repeat the statement."));
+}
+
+}  // namespace
 
 void TopicSwitch::configure(sql::Catalog& catalog, const Request& request) const {
   if (rewrite == nullptr) return;
@@ -46,19 +63,28 @@ void TopicSwitch::add_notes(std::vector<TableTopic>& entries) const {
     entries.push_back({generated, true});
 }
 
-Task<Result<void>> TopicSwitch::check_copy(EngineContext* context) const {
-  if (!keeps_rows && !drained) co_return Result<void>();
-  WEIR_ASSERT(replaced != nullptr && (drained || (rewrite != nullptr && rewrite->copied.has_value())));
-  const TopicExtent& before = drained ? *drained : *rewrite->copied;
-  WEIR_CO_TRY(const TopicExtent now, co_await read_topic_extent(context, replaced->topic));
-  if (now.id != before.id || now.ends != before.ends) {
-    co_return fail(query_error(SqlState::kObjectInUse,
-                               fmt::format("cannot {} table \"{}\", because its topic received records during the {}",
-                                           drained ? "truncate" : "alter", replaced->name, drained ? "statement" : "copy"),
-                               "Stop its writers and end their transactions, then repeat the statement."));
+Task<Result<void>> TopicSwitch::close_old_topic(EngineContext* context) {
+  if (replaced == nullptr) co_return Result<void>();
+  // A statement that must fail anyway does not interrupt the producers.
+  WEIR_CO_CHECK(co_await check_no_new_records(context, this));
+  WEIR_CO_TRY(const TopicAccess access, co_await read_topic_access(context, replaced->topic));
+  if (access != TopicAccess::kUnknown) {
+    has_closed_topic = access == TopicAccess::kWritable;
+    const Result<void> closed = co_await make_read_only(context, replaced->topic);
+    if (!closed) co_return fail(closed.error().within(fmt::format("cannot make topic \"{}\" read-only", replaced->topic)));
+    WEIR_CO_CHECK(co_await check_no_new_records(context, this));
   }
   if (keeps_rows) rewrite->may_be_stored = true;
   co_return Result<void>();
+}
+
+Task<void> TopicSwitch::report_late_records(EngineContext* context, Warnings* warnings) const {
+  if (handled() == nullptr || has_closed_topic) co_return;
+  const Result<TopicExtent> now = co_await read_topic_extent(context, replaced->topic);
+  if (!now || !now->exists() || now->ends == handled()->ends) co_return;
+  append_warning(*warnings, fmt::format("topic \"{}\" has received records during the switch, which {}. They begin at offsets {}",
+                                        replaced->topic, keeps_rows ? "the table lacks" : "sinks and alerts may lack",
+                                        fmt::join(handled()->ends, ", ")));
 }
 
 }  // namespace weir::engine

@@ -7,7 +7,9 @@
 
 #include "weir/engine/catalog/objects_file.h"
 #include "weir/engine/catalog/topic_extent.h"
+#include "weir/engine/ddl/output_drain.h"
 #include "weir/engine/request.h"
+#include "weir/engine/warnings.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::engine {
@@ -26,14 +28,21 @@ struct TopicSwitch {
   Result<void> follow(const std::vector<sql::Prepared>& statements);
   bool awaits_copy() const { return keeps_rows && !rewrite->copied; }
   void add_notes(std::vector<TableTopic>& entries) const;
-  // Errors: 55006 if the old topic has records that were not copied or drained.
-  Task<Result<void>> check_copy(EngineContext* context) const;
+  // Makes the topic of `replaced` read-only, if its brokers can. Errors: 55006 if it has records that were not copied or drained.
+  Task<Result<void>> close_old_topic(EngineContext* context);
+  // For a topic that has stayed writable.
+  Task<void> report_late_records(EngineContext* context, Warnings* warnings) const;
+  // The records of the old topic that were copied or drained. Null if none had to be.
+  const TopicExtent* handled() const { return keeps_rows ? &*rewrite->copied : drained ? &*drained : nullptr; }
 
   std::string generated = {};               // the result of generate_topic_name() that the statement names, or empty
   sql::ObjectPtr replaced = {};             // the table from which the statement was derived. It must be unchanged. May be null
   bool keeps_rows = false;                  // the new topic has the rows of `replaced`
   TableRewrite* rewrite = nullptr;          // set if the text is a single ALTER TABLE
   std::optional<TopicExtent> drained = {};  // TRUNCATE: the records of the old topic that its sinks and alerts have handled
+  // If set, a change that needs a drain is not stored, and fills this in instead.
+  std::vector<AbandonedTopic>* drain = nullptr;
+  bool has_closed_topic = false;  // close_old_topic() may have changed the option
 };
 
 }  // namespace weir::engine

@@ -75,7 +75,7 @@ std::set<std::string> local_requirements(const Objects& objects, const std::stri
   if (const streams::ConnectorOptions* const connector = connector_options_of(objects, name)) {
     if (uses_local_files(*connector)) return {};
     options = connector->others;
-    const auto lacks = [&](std::string_view option) { return connector_option_value(*connector, option).empty(); };
+    const auto lacks = [&](std::string_view option) { return connector->value_of(option).empty(); };
     if (connector->connector.value == "lake" && lacks("access_key_id") && lacks("catalog"))
       required.insert("the AWS credentials in the environment");
   } else if (const auto* const source = objects.definitions.source(name); source != nullptr && source->format != nullptr) {
@@ -98,7 +98,7 @@ std::set<std::string> local_requirements(const Objects& objects, const std::stri
 bool uses_local_files(const streams::ConnectorOptions& options) {
   const streams::SourceTraits* const source = streams::find_source_traits(options.connector.value);
   return (source != nullptr && source->uses_local_files) ||
-         (options.connector.value == "lake" && connector_option_value(options, "url").starts_with("file:"));
+         (options.connector.value == "lake" && options.value_of("url").starts_with("file:"));
 }
 
 bool is_file_member_property(std::string_view key) {

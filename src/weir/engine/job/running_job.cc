@@ -147,9 +147,8 @@ void RunningJob::follow_recoveries() {
   unstored_effects_ = engine::follow_recoveries(known, spec_, forked_by_, *job_, sinks);
 }
 
-// An owner is not entitled to the rows that were replaced before the job was built, or while a permission was missing.
+// No output or reader gets the rows that were replaced before the job was built, or while a permission was missing.
 void RunningJob::omit_superseded_records() {
-  if (context_.options.authorizer == nullptr) return;
   for (const std::string& topic : current_row_topics(spec_.dataflows)) {
     const auto built = std::ranges::find(spec_.history.table_ends, topic, &TopicOffsets::topic);
     if (spec_.was_unauthorized) {

@@ -4,13 +4,14 @@
 
 namespace weir::streams {
 
-std::string ConnectorSinkDefinition::target_text() const {
-  std::string text = options.connector.value;
-  for (const char* const name : {"url", "table", "catalog", "warehouse", "mode"}) {
-    const auto found = std::ranges::find(options.others, name, &ConnectorOption::name);
-    const bool is_default = found == options.others.end() || (found->name == "mode" && found->value == "append");
-    if (!is_default) text += " " + found->value;
-  }
+std::string ConnectorSinkDefinition::protocol_text() const {
+  return options.connector.value + " " + std::string(options.value_of("mode") == "append" ? "" : options.value_of("mode"));
+}
+
+std::string ConnectorSinkDefinition::location_text() const {
+  std::string text;
+  if (is_append_only && !stores_progress() && !writes_documents()) return text;
+  for (const char* const name : {"url", "table", "catalog", "warehouse"}) text.append(" ").append(options.value_of(name));
   return text;
 }
 

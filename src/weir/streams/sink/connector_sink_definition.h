@@ -22,8 +22,11 @@ struct ConnectorSinkDefinition {
 
   // Whether the target knows the sink's last commit. Otherwise it gets each row at least once.
   bool stores_progress() const { return options.connector.value != "http"; }
-  // The connector, the URL and the table. A sink is rebuilt if they change, and keeps its state if other options do.
-  std::string target_text() const;
+  // The connector and its mode. A sink is rebuilt if they change.
+  std::string protocol_text() const;
+  // The URL and the table. Empty for a service that only receives events, because such a sink continues at any URL.
+  std::string location_text() const;
+  bool writes_documents() const { return !stores_progress() && options.value_of("format") == "bulk"; }
   bool has_same_options(const ConnectorSinkDefinition& other) const;
 };
 

@@ -13,13 +13,12 @@ parts = pandas.read_sql_query(
 )
 
 
-def replace(target, **columns):
-    pandas.DataFrame(columns).to_sql("targets", target, if_exists="replace", index=False)
-    return pandas.read_sql_table("targets", target).to_numpy().tolist()
+def replace(**columns):
+    pandas.DataFrame(columns).to_sql("targets", engine, if_exists="replace", index=False)
+    return pandas.read_sql_table("targets", engine).to_numpy().tolist()
 
 
-emptying = sqlalchemy.create_engine(engine.url, connect_args={"options": "-c weir.recreate_tables_empty=on"})
-replaced = [replace(engine, amount=[1]), replace(engine, amount=[2]), replace(emptying, amount=["many"], year=[2026])]
+replaced = [replace(amount=[1]), replace(amount=[2]), replace(amount=["many"], year=[2026])]
 with engine.begin() as connection:
     connection.execute(sqlalchemy.text("DROP TABLE targets"))
 tell(

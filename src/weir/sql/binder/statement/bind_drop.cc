@@ -150,8 +150,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const DropState
       names.insert(reader);
     }
   }
-  Prepared prepared{fmt::format("DROP {}", ascii_upper(statement.kind)),
-                    DropObjects{dependents_first(catalog, names), std::move(absent), {stopped.begin(), stopped.end()}}};
+  Prepared prepared{
+      fmt::format("DROP {}", ascii_upper(statement.kind)),
+      DropObjects{dependents_first(catalog, names), std::move(absent), {stopped.begin(), stopped.end()}, statement.is_forced}};
   prepared.is_skipped = names.empty();
   return prepared;
 }

@@ -1,0 +1,146 @@
+"""Edits of sinks and alerts, which neither lose nor repeat output."""
+
+import json
+
+from support.http_target import HttpTarget
+from support.node import NodeTest
+from support.waiting import Failure
+
+REPEATS = "would write rows again"
+
+
+class SinkEdits(NodeTest):
+    def setUp(self):
+        self.target = self.enterContext(HttpTarget())
+        self.node = self.start_node()
+        self.node.query("CREATE TABLE events (n int) WITH (partitions = 1)")
+
+    def sink(self, body="FROM events", options=""):
+        return f"CREATE OR REPLACE SINK out {body} WITH (connector = 'http', url = '{self.target.url}/in'{options})"
+
+    def insert(self, *numbers):
+        self.node.query("INSERT INTO events VALUES " + ", ".join(f"({n})" for n in numbers))
+
+    def expect(self, *numbers):
+        self.eventually(lambda: [item["n"] for item in self.target.items()], list(numbers))
+
+    def copied(self):
+        """A tombstone counts as -1."""
+        return sorted(json.loads(value)["n"] if value else -1 for _, value in self.node.sink_records("copy"))
+
+    def move_service(self):
+        """Returns the old one, which responds with 404 from now on."""
+        old, self.target = self.target, self.enterContext(HttpTarget())
+        old.respond = lambda _: (404, {})
+        return old
+
+    def test_a_corrected_url_gets_the_backlog(self):
+        """Fails if the new URL misses rows whose records are gone, or gets those that the old one has accepted."""
+        self.node.query(self.sink())
+        self.insert(1)
+        self.expect(1)
+        old = self.move_service()
+        self.insert(2, 3)
+        self.eventually(lambda: old.requests[-1][-1], 404)
+        self.node.command("topic", "delete-records", "events", "--before", "3")
+        self.node.query(self.sink())
+        self.insert(4)
+        self.expect(2, 3, 4)
+
+    def test_another_url_does_not_lower_a_total(self):
+        total = "AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
+        self.insert(100)
+        self.node.query(self.sink(total))
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}])
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.move_service()
+        with self.assertRaisesRegex(Failure, "keep_history"):
+            self.node.query(self.sink(total))
+        self.node.query(self.sink(total, ", on_change = 'keep_history'"))
+        self.insert(7)
+        self.eventually(self.target.items, [{"_op": "upsert", "k": True, "n": 107}])
+
+    def test_an_edited_query_applies_to_new_records(self):
+        self.insert(1, 2)
+        self.node.query(self.sink(), "CREATE SINK copy FROM events")
+        self.expect(1, 2)
+        self.eventually(self.copied, [1, 2])
+        edited = "AS SELECT n FROM events WHERE n <> 3"
+        self.node.query(self.sink(edited), f"CREATE OR REPLACE SINK copy {edited}")
+        self.insert(3, 4)
+        self.expect(1, 2, 4)
+        self.eventually(self.copied, [1, 2, 4])
+
+    def test_only_a_rebuild_repeats_rows(self):
+        self.insert(1)
+        self.node.query(self.sink())
+        self.expect(1)
+        wider = self.sink("AS SELECT n, 'a' AS label FROM events")
+        for sql in (wider, "ALTER TABLE events ALTER n TYPE int USING n + 1"):
+            with self.assertRaisesRegex(Failure, REPEATS):
+                self.node.query(sql)
+        self.insert(2)
+        self.expect(1, 2)
+        self.node.query(f"{wider}; ALTER SINK out REBUILD")
+        self.expect(1, 2, 1, 2)
+
+    def test_no_edit_of_a_view_repeats_rows(self):
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown {} AS SELECT {} AS n FROM events"
+        self.insert(1)
+        self.node.query(view.format("", "n"), self.sink("FROM shown"))
+        self.expect(1)
+        for edited in ("n * 10", "_offset::int + 20"):
+            with self.assertRaisesRegex(Failure, REPEATS):
+                self.node.query(view.format("", edited))
+        self.node.query(view.format("WITH (on_change = 'keep_history')", "n * 10"))
+        self.insert(2)
+        self.expect(1, 20)
+
+    def test_a_wider_column_keeps_the_backlog(self):
+        """Fails if a delivered row is repeated, a waiting one is misread, or a value of the new type is skipped."""
+        self.node.query(self.sink())
+        self.insert(1)
+        self.expect(1)
+        self.target.respond = lambda _: (503, {})
+        self.insert(-2, 3)
+        self.eventually(lambda: self.target.requests[-1][-1], 503)
+        self.node.query("ALTER TABLE events ALTER n TYPE bigint")
+        self.insert(2**40)
+        self.target.respond = lambda _: None
+        self.expect(1, -2, 3, 2**40)
+
+    def test_a_drop_discards_a_backlog_only_with_force(self):
+        self.target.respond = lambda _: (503, {})
+        file = self.node.work / "alerts.sql"
+        alert = f"CREATE ALERT {{}} AS SELECT n FROM events NOTIFY WEBHOOK (url => '{self.target.url}')"
+        file.write_text(alert.format("seen"))
+        self.node.command("sql", "load", file)
+        self.node.query(self.sink())
+        self.insert(1)
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
+        self.eventually(lambda: self.node.query("SELECT attempts > 0 FROM weir.deliveries"), ["t"])
+        for sql in ("DROP SINK out", "DROP ALERT seen", "DROP TABLE events CASCADE", f"DROP SINK out; {self.sink()}"):
+            with self.assertRaisesRegex(Failure, "has yet to accept"):
+                self.node.query(sql)
+        file.write_text(alert.format("renamed"))
+        with self.assertRaisesRegex(Failure, "has yet to accept"):
+            self.node.command("sql", "load", file)
+        self.node.query("DROP SINK out FORCE", "DROP ALERT seen FORCE", "DROP TABLE events")
+
+    def test_another_topic_waits_for_unread_rows(self):
+        """Fails if a sink is rebuilt on the new topic before it has delivered the rows of the old one."""
+        replace = "CREATE OR REPLACE TABLE events (n int) WITH (topic = 'other')"
+        self.node.query(self.sink(options=", commit_interval = '1 hour'"), "ALTER SINK out PAUSE")
+        self.insert(1, 2)
+        with self.assertRaisesRegex(Failure, '"out" may not have delivered'):
+            self.node.query(replace)
+        self.node.query("ALTER SINK out RESUME", replace)
+        self.expect(1, 2)
+
+    def test_a_new_sink_gets_no_deleted_row(self):
+        """Fails if the backfill of a table that takes several epochs passes on rows that were deleted before the sink existed."""
+        self.node.query("CREATE TABLE people (n int PRIMARY KEY, pad text) WITH (partitions = 1)")
+        self.node.query("INSERT INTO people SELECT g, repeat('x', 200) FROM generate_series(1, 300000) g")
+        self.node.query("DELETE FROM people WHERE n > 1")
+        self.node.query("CREATE SINK copy AS SELECT n FROM people", "INSERT INTO people VALUES (0, '')")
+        self.eventually(self.copied, [0, 1])
