@@ -292,7 +292,7 @@ class Lake(LakeTest):
         shutil.move(self.directory / "t", self.directory / "moved")
         self.produce(1)
         self.wait_for_status("retrying.*no longer exists")
-        self.node.sql("DROP SINK out")
+        self.node.sql("DROP SINK out FORCE")
         self.url = f"file://{self.directory}/moved"
         self.expect_refusal("was written to")
         latest = max((self.directory / "moved/metadata").glob("v*.json"))

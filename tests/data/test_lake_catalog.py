@@ -313,7 +313,7 @@ class Catalog(LakeTest):
         self.table().update_schema().rename_column("added", "other").commit()
         self.node.sql("DELETE FROM t WHERE id = 1")
         self.wait_for_status('retrying.*column "added" .* was dropped or renamed')
-        self.node.sql("DROP SINK out")
+        self.node.sql("DROP SINK out FORCE")
         self.create_sink("AS SELECT id::text AS id FROM t WHERE id = 3 GROUP BY 1", f"{UPSERT}, if_exists = 'replace'")
         self.assertEqual(self.rows(), [{"id": "3"}])
 
@@ -358,7 +358,7 @@ class Catalog(LakeTest):
         self.client.register_table(self.name, f"file://{current()}").delete("n = 1")
         self.produce(1)
         self.wait_for_status("failed.*another program has changed")
-        self.node.sql("DROP SINK out")
+        self.node.sql("DROP SINK out FORCE")
         self.create_sink()
         self.eventually(lambda: sorted(row["n"] for row in self.rows()), [0, 2, 3])
 

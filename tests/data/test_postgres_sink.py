@@ -386,7 +386,7 @@ class SinkTest(PostgresSinkTest):
         second.query("INSERT INTO t VALUES (3)")
         self.wait_for_rows("s", ["1", "2", "3"])
 
-        self.assertIn("does not have: 1", self.execute(first, "DROP SINK s"))
+        self.assertIn("does not have: 1", self.execute(first, "DROP SINK s FORCE"))
         first.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
         self.wait_for_rows("s", ["1", "20"])
         second.query("INSERT INTO t VALUES (4)")

@@ -76,7 +76,7 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink())
         self.expect(1)
         wider = self.sink("AS SELECT n, 'a' AS label FROM events")
-        for sql in (wider, "ALTER TABLE events ALTER n TYPE int USING n + 1"):
+        for sql in (wider, "ALTER TABLE events ALTER n TYPE int USING n + 1", "ALTER TABLE events ADD PRIMARY KEY (n)"):
             with self.assertRaisesRegex(Failure, REPEATS):
                 self.node.query(sql)
         self.insert(2)
@@ -120,12 +120,35 @@ class SinkEdits(NodeTest):
         self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
         self.eventually(lambda: self.node.query("SELECT attempts > 0 FROM weir.deliveries"), ["t"])
         for sql in ("DROP SINK out", "DROP ALERT seen", "DROP TABLE events CASCADE", f"DROP SINK out; {self.sink()}"):
-            with self.assertRaisesRegex(Failure, "has yet to accept"):
+            with self.assertRaisesRegex(Failure, "has yet to accept|may not have delivered"):
                 self.node.query(sql)
-        file.write_text(alert.format("renamed"))
+        file.write_text("CREATE VIEW one AS SELECT 1")
         with self.assertRaisesRegex(Failure, "has yet to accept"):
             self.node.command("sql", "load", file)
         self.node.query("DROP SINK out FORCE", "DROP ALERT seen FORCE", "DROP TABLE events")
+
+    def test_a_dropped_table_loses_no_unread_row(self):
+        self.target.respond = lambda _: (503, {})
+        self.node.query(self.sink())
+        for first in ("SELECT 1", "ALTER SINK out PAUSE"):
+            with self.assertRaisesRegex(Failure, "may not have delivered"):
+                self.node.query(first, "INSERT INTO events VALUES (1)", "DROP TABLE events CASCADE")
+        self.target.respond = lambda _: None
+        self.node.query("ALTER SINK out RESUME", "DROP TABLE events CASCADE")
+        self.assertEqual(self.target.items(), [{"n": 1}] * 2)
+
+    def test_another_name_repeats_nothing(self):
+        file = self.node.work / "outputs.sql"
+        alert = f"CREATE ALERT out AS SELECT n FROM events NOTIFY WEBHOOK (url => '{self.target.url}')"
+        self.insert(1)
+        for output in (self.sink(), alert):
+            file.write_text(output)
+            self.node.command("sql", "load", file, "--yes")
+            file.write_text(output.replace(" out ", " renamed "))
+            with self.assertRaisesRegex(Failure, "would send rows again"):
+                self.node.command("sql", "load", file)
+        with self.assertRaisesRegex(Failure, "converted rows again"):
+            self.node.query("ALTER TABLE events ALTER n TYPE numeric(10, 2)")
 
     def test_another_topic_waits_for_unread_rows(self):
         """Fails if a sink is rebuilt on the new topic before it has delivered the rows of the old one."""

@@ -286,6 +286,6 @@ class Drill(ClusterTest):
         retry(lambda: remedy in (weir.live().objects()["service"]["connector"]["last_error"] or ""), what="the HTTP sink to stop")
         counts = self.pipeline.output(weir, "service")
         self.assertEqual((set(counts.values()), counts.keys() & new), ({1}, set()))
-        weir.live().query("DROP SINK service", self.pipeline.create_service)
+        weir.live().query("DROP SINK service FORCE", self.pipeline.create_service)
         counts.update(old | new)
         retry(lambda: self.pipeline.output(weir, "service"), counts, what="the new HTTP sink")

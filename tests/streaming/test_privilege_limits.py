@@ -123,7 +123,8 @@ class SchemaPrivilegeTest(SecuredTest):
 
     def test_a_revoke_that_changes_nothing_fails(self):
         self.node.query("CREATE TABLE billing.pay (n int)", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
-        self.assert_rejected("would remain", None, "REVOKE SELECT ON billing.pay FROM bob")
+        for grantee in ("bob", "finance"):
+            self.assert_rejected("would remain", None, f"REVOKE SELECT ON billing.pay FROM {grantee}")
 
     def test_a_grant_opens_no_dropped_sink(self):
         self.node.query("CREATE SINK billing.export FROM orders", "DROP SINK billing.export")

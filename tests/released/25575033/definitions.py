@@ -180,9 +180,9 @@ STATEMENTS = [
     "COMMENT ON FUNCTION label IS 'For lists'",
 ]
 RECREATED_TABLES = {
-    "once_widened": """(id int PRIMARY KEY, n numeric(4, 1) NOT NULL DEFAULT 7, "a ""b" text)""",
+    "once_widened": """(id int PRIMARY KEY, n numeric(4, 1) NOT NULL DEFAULT 7, "a ""b" text) WITH (topic = 'once_widened')""",
     "once_emptied": "(id int)",
-    "once_dropped": "(id int)",
+    "once_dropped": "(id int) WITH (topic = 'once_dropped')",
 }
 
 

@@ -36,7 +36,6 @@ FACTS = {
     "skipped records": r"up to (\d+) records? that the sink skipped",
     "missed records": r"lacks up to (\d+) records that followed",
     "truncated rows": r"has the rows of a truncated (?:or rewritten )?table",
-    "dropped rows": r"has the rows of the dropped table",
     "undecoded separator": r"[\x1e\x00]|%1[eE]",
 }
 
@@ -84,6 +83,14 @@ class Release(Deployment):
     def __init__(self, node_count, weir=None):
         super().__init__(node_count, weir)
         self.notices = {}  # what the statement of round 2 has returned, by object
+
+    def expected_results(self):
+        """The generator got a warning for the recreated tables that name their topics here."""
+        rounds = super().expected_results()
+        for results in rounds:
+            if "notices" in results:
+                results["notices"] = [one for one in results["notices"] if "dropped rows" not in one]
+        return rounds
 
     def readers(self, subject):
         node = self[0]

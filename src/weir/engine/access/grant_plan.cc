@@ -251,6 +251,9 @@ class GrantPlanner {
     bool remains = operations_.contains(kAclRead) && acls_.contains(allowing(principal, kAclRead, resource_of(schema)));
     for (const sql::Privilege one : sql::kRowPrivileges)
       remains = remains || (names_privilege(one) && acls_.contains(allowing(principal, kAclWrite, resource_of(schema, one))));
+    for (const int8_t operation : {kAclRead, kAclWrite})
+      remains = remains ||
+                (operations_.contains(operation) && acls_.contains(allowing(principal, operation, schema.name, kAclPrefixed)));
     if (!remains) return {};
     return fail(query_error(
         SqlState::kObjectNotInPrerequisiteState,

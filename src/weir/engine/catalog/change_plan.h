@@ -31,6 +31,7 @@ struct EditRequest {
   Names discarded = {};              // the relations whose saved versions and saved dependents are removed
   std::string truncated_table = {};  // TRUNCATE has given it a new topic
   std::string copied_table = {};     // ALTER TABLE has copied its rows to a new topic
+  bool converts_values = false;      // in that copy
   uint64_t message_tag = 0;          // for new alerts
 
   bool switches_table() const { return !truncated_table.empty() || !copied_table.empty(); }

@@ -61,6 +61,8 @@ Result<void> EditPlanner::decide(Subject& subject) {
   if (is_reused) return {};
   if (subject.old == nullptr && subject.entry.kind == sql::ObjectKind::kSink && !request_.accepts_all)
     WEIR_CHECK(check_new_sink(subject.entry));
+  if (subject.old == nullptr && subject.entry.is_output() && !request_.accepts_all)
+    WEIR_CHECK(check_no_renamed_output(subject.entry));
   return rebuild(subject);
 }
 
@@ -118,6 +120,23 @@ Result<void> EditPlanner::check_new_sink(const ObjectEntry& entry) const {
         fmt::format("sink \"{}\" lacks history that sink \"{}\" has written to {}; keep the name and the definition of that "
                     "sink, or accept the loss with weir sql load --yes",
                     entry.name, old->name, target_name_of(*dropped)));
+  }
+  return {};
+}
+
+// A file that has another name for a sink or an alert would make it send its rows again.
+Result<void> EditPlanner::check_no_renamed_output(const ObjectEntry& entry) const {
+  for (const ObjectEntry* const old : dropped_outputs_) {
+    const DataflowDefinition* const dropped = before_.dataflow(*old);
+    if (dropped == nullptr || old->kind != entry.kind) continue;
+    const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
+    const bool repeats = wanted.is_alert() ? notifies_old_rows(wanted) && has_common_receiver(*dropped, wanted)
+                                           : has_same_target(*dropped, wanted) &&
+                                                 effect_of(*dropped, &wanted) == ObjectChange::Effect::kRepeatsRecords;
+    if (!repeats || !rereads_records(*old, entry.name)) continue;
+    return cannot_continue(fmt::format(
+        "{0} \"{1}\" would send rows again that {0} \"{2}\" has sent; keep that name, or accept it with weir sql load --yes",
+        name_of(entry.kind), entry.name, old->name));
   }
   return {};
 }

@@ -57,6 +57,7 @@ class EditPlanner {
   Result<bool> reuse_state(Subject& subject);
 
   Result<void> check_new_sink(const ObjectEntry& entry) const;
+  Result<void> check_no_renamed_output(const ObjectEntry& entry) const;
   VersionIds awaited_edits(Subject& subject) const;
   std::optional<PlanRecipe> kept_recipe(const ObjectEntry& version, const ObjectEntry& entry) const;
   std::optional<Reuse> find_saved_version(const Subject& subject, bool can_keep) const;
@@ -79,7 +80,7 @@ class EditPlanner {
   Result<void> check_no_repeated_rows(const Subject& subject) const;
   bool gets_old_rows(const std::string& name) const;
   bool has_appended_rows(const Subject& subject) const;
-  bool rereads_records(const std::string& name) const;
+  bool rereads_records(const ObjectEntry& old, const std::string& name) const;
   void note_loss(Subject& subject, std::string loss);
 
   // Whether `reader` gets another version of the view than the one that it has read. `changed` has the candidates.

@@ -210,7 +210,7 @@ Result<void> EditPlanner::rebuild(Subject& subject) {
 Result<void> EditPlanner::check_no_repeated_rows(const Subject& subject) const {
   const std::string& name = subject.entry.name;
   if (subject.change.effect != ObjectChange::Effect::kRepeatsRecords || subject.change.action == ObjectChange::Action::kWaiting ||
-      subject.is_accepted || !rereads_records(name))
+      subject.is_accepted || !rereads_records(*subject.old, name))
     return {};
   const bool has_edited_view = !upstream_among(name, diverging_).empty() && request_.reverted.empty() && request_.rebuilt.empty();
   return fail(query_error(
@@ -236,7 +236,7 @@ ObjectChange::Effect EditPlanner::effect_of_rebuild(const Subject& subject) cons
   if (subject.running == nullptr) return Effect::kNone;
   const DataflowDefinition wanted = next_.definitions.for_job(subject.entry.name, std::nullopt);
   const Effect effect = effect_of(*subject.running, &wanted);
-  return effect == Effect::kRepeatsRecords && !rereads_records(subject.entry.name) ? Effect::kNone : effect;
+  return effect == Effect::kRepeatsRecords && !rereads_records(*subject.old, subject.entry.name) ? Effect::kNone : effect;
 }
 
 // Whether the subject is an append-only sink whose rebuild would repeat rows, or discard undelivered ones.
@@ -247,9 +247,9 @@ bool EditPlanner::has_appended_rows(const Subject& subject) const {
 }
 
 // Whether the new definition would read a record that the old one may have read.
-bool EditPlanner::rereads_records(const std::string& name) const {
-  const ObjectEntry& old = *before_.entry(name);
-  const Names earlier = input_topics_of(old.frozen || old.has_dropped_input() ? catalog_of(old.recipe) : before_.catalog, name);
+bool EditPlanner::rereads_records(const ObjectEntry& old, const std::string& name) const {
+  const Names earlier =
+      input_topics_of(old.frozen || old.has_dropped_input() ? catalog_of(old.recipe) : before_.catalog, old.name);
   const Names later = input_topics_of(next_.catalog, name);
   if (request_.facts == nullptr || later.empty() || dependencies_of(next_.catalog, name).contains(request_.copied_table))
     return true;

@@ -1,6 +1,7 @@
 #include "weir/engine/catalog/output_effects.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -26,6 +27,16 @@ std::string target_stem(const DataflowDefinition& sink) {
   return stem;
 }
 
+std::set<std::string> receivers_of(const DataflowDefinition& output) {
+  std::set<std::string> receivers;
+  for (const alert::Notification& notification : std::get<alert::Definition>(output.definition).notifications) {
+    for (const alert::Notification::Argument& argument : notification.arguments) {
+      if (argument.name == "to" || argument.name == "url") receivers.insert(argument.text);
+    }
+  }
+  return receivers;
+}
+
 }  // namespace
 
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
@@ -45,12 +56,25 @@ bool has_other_location(const DataflowDefinition& old, const DataflowDefinition&
          old.connector()->location_text() != next.connector()->location_text();
 }
 
+bool notifies_old_rows(const DataflowDefinition& output) {
+  const auto* const alert = std::get_if<alert::Definition>(&output.definition);
+  return alert != nullptr && !alert->notifications.empty() && alert->notifies_existing && !alert->skips_history;
+}
+
+bool has_common_receiver(const DataflowDefinition& one, const DataflowDefinition& other) {
+  const std::set<std::string> known = receivers_of(one);
+  return std::ranges::any_of(receivers_of(other), [&](const std::string& receiver) { return known.contains(receiver); });
+}
+
 ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt) {
   using Effect = ObjectChange::Effect;
   const DataflowDefinition& next = rebuilt == nullptr ? old : *rebuilt;
   if (next.is_alert()) return Effect::kMayNotify;
   const auto* const sink = std::get_if<streams::SinkDefinition>(&next.definition);
   if (sink == nullptr || sink->writes_dead_letters || !may_have_same_target(old, next)) return Effect::kNone;
+  // A key replaces no record that was appended without one.
+  const bool is_to_table = old.connector() != nullptr && old.connector()->stores_progress();
+  if (rebuilt != nullptr && !is_to_table && appends_records(old) && !appends_records(next)) return Effect::kRepeatsRecords;
   if (const streams::ConnectorSinkDefinition* const connector = next.connector(); connector != nullptr && rebuilt != nullptr) {
     const std::string_view existing_rows = connector->options.value_of("existing_rows");
     const std::string_view if_exists = connector->options.value_of("if_exists");

@@ -14,6 +14,10 @@ bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& ne
 bool may_have_same_target(const DataflowDefinition& old, const DataflowDefinition& next);
 // Whether both have a connector, and its URL or table differs.
 bool has_other_location(const DataflowDefinition& old, const DataflowDefinition& next);
+// Whether it is an alert that sends messages about rows that are older than its state.
+bool notifies_old_rows(const DataflowDefinition& output);
+// Whether two alerts have a notification with the same address or URL.
+bool has_common_receiver(const DataflowDefinition& one, const DataflowDefinition& other);
 // Null `rebuilt`: it keeps its state, and receives the difference of a view.
 ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt);
 // 'topic "a"' or 'table "b"'. Empty for an alert. Never contains a URL, which may be secret.

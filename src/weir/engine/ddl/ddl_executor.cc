@@ -246,6 +246,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(co_await apply_warning_statements(warnings, &text.prepared, &rest.file, &text.results));
   if (topic.replaced != nullptr) add_table_switch(store_.objects(), *topic.replaced, topic.keeps_rows, edit);
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
+  edit.converts_values = topic.keeps_rows && topic.rewrite->altered->alteration->changes_types;
   if (!defined.empty()) assign_identities(store_.objects(), defined, edit, context_.env.random.word(), rest.file);
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());
   if (!plan) {
@@ -272,10 +273,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   apply_pauses(text.prepared, plan->next.file);
   if (plan->next.file.objects.empty() && store_.objects().file.is_empty()) co_return std::move(text.results);
 
-  if (!options.accepts) WEIR_CO_CHECK(check_dropped_outputs(*deployment_, *plan, text.prepared));
   if (topic.drain != nullptr && !options.dry_run && !options.accepts) {
-    *topic.drain = plan_drain(store_.objects(), *plan, edit);
-    if (!topic.drain->empty()) co_return std::move(text.results);
+    *topic.drain = plan_drain(store_.objects(), *plan, edit, text.prepared);
+    if (topic.drain->is_needed()) co_return std::move(text.results);
   }
   estimate_affected_rows(*deployment_, plan->changes);
   if (options.is_strict) WEIR_CO_CHECK(co_await check_strict(plan->changes, &edit.dropped, caller));

@@ -23,93 +23,124 @@ constexpr Duration kDrainCheck = 25ms;
 
 enum class Drain : uint8_t { kDone, kRunning, kBlocked };
 
-// The messages of an alert outlive its state, so it only has to evaluate the rows that it had at `began_us`. Its other inputs may
-// never pause.
-Drain drain_of(const DeploymentStatus& deployment, const std::string& name, int64_t began_us) {
-  if (connector_sink_named(deployment.objects(), name) == nullptr) {
-    const streams::JobStatus status = deployment.status(name);
-    if (status.failure) return Drain::kBlocked;
-    return status.alert.waiting_rows == 0 || status.alert.waits_until > began_us + kEvaluatedWithinUs ? Drain::kDone
-                                                                                                      : Drain::kRunning;
+// What an output had to deliver when the wait began. Its inputs may never pause.
+struct DrainGoal {
+  bool is_dropped = false;
+  int64_t began_us = 0;
+  uint64_t written_rows = 0;
+};
+
+Drain drain_of_sink(const connect::Status& sink, const DrainGoal& goal) {
+  using enum connect::State;
+  if (sink.lag_records <= 0) return Drain::kDone;
+  const bool is_running = sink.state == kRunning || sink.state == kSnapshotting || sink.state == kStarting;
+  if (!is_running || sink.failing_since_ms != 0) return Drain::kBlocked;
+  return sink.records >= goal.written_rows ? Drain::kDone : Drain::kRunning;
+}
+
+// The messages of an alert outlive a rebuild, so unless it is dropped, it only has to evaluate its rows.
+Drain drain_of(const DeploymentStatus& deployment, const std::string& name, const DrainGoal& goal) {
+  const std::optional<ObjectReport> report = deployment.report(name);
+  if (!report) return goal.is_dropped ? Drain::kDone : Drain::kBlocked;
+  if (report->connector) return drain_of_sink(*report->connector, goal);
+  const streams::JobStatus& status = report->status;
+  if (goal.is_dropped) {
+    if (report->unsent == 0 || report->lacks_mail_server) return Drain::kDone;
+    return report->is_stopped || status.failing_since_ms != 0 ? Drain::kBlocked : Drain::kRunning;
   }
-  const connect::Status status = connector_status(deployment, name).value_or(connect::Status());
-  if (status.lag_records == 0) return Drain::kDone;
-  const bool is_running = status.state == connect::State::kRunning || status.state == connect::State::kSnapshotting;
-  return is_running ? Drain::kRunning : Drain::kBlocked;
+  if (status.failure) return Drain::kBlocked;
+  const bool is_evaluated = status.alert.waiting_rows == 0 || status.alert.waits_until > goal.began_us + kEvaluatedWithinUs;
+  return is_evaluated ? Drain::kDone : Drain::kRunning;
+}
+
+Task<void> update_report(CurrentReads deployment, std::string name, runtime::StopToken stop) {
+  const ObjectEntry* const entry = deployment->objects().entry(name);
+  if (entry != nullptr && deployment->jobs().find(entry->job) == nullptr)
+    (void)co_await deployment->request_report(entry->job, stop);
 }
 
 // Whether the output has passed on every row that it has read.
-Task<bool> has_delivered(EngineContext* context, CurrentReads deployment, std::string name, runtime::StopToken stop) {
+Task<bool> has_delivered(EngineContext* context, CurrentReads deployment, std::string name, bool is_dropped,
+                         runtime::StopToken stop) {
   runtime::Executor& executor = context->env.executor;
-  const int64_t began_us = context->env.clock.wall_ms() * 1000;
+  co_await update_report(deployment, name, stop);
+  const connect::Status first = connector_status(*deployment, name).value_or(connect::Status());
+  const DrainGoal goal{is_dropped, context->env.clock.wall_ms() * 1000, first.records + std::max<int64_t>(first.lag_records, 0)};
   const MonoTime deadline = executor.now() + kDrainTimeMax;
-  while (drain_of(*deployment, name, began_us) == Drain::kRunning && executor.now() < deadline) {
+  while (drain_of(*deployment, name, goal) == Drain::kRunning && executor.now() < deadline) {
     request_sink_flush(*deployment, name);
     const auto slept = co_await runtime::sleep_until(executor, executor.now() + kDrainCheck, stop);
-    const ObjectEntry* const entry = deployment->objects().entry(name);
-    if (!slept || entry == nullptr) co_return false;
-    if (deployment->jobs().find(entry->job) == nullptr) (void)co_await deployment->request_report(entry->job, stop);
+    if (!slept) co_return false;
+    co_await update_report(deployment, name, stop);
   }
-  co_return drain_of(*deployment, name, began_us) == Drain::kDone;
+  co_return drain_of(*deployment, name, goal) == Drain::kDone;
 }
 
-// An alert without a mail server has no receiver.
-bool has_stuck_output(const ObjectReport& report) {
-  using enum connect::State;
-  if (!report.connector) return report.unsent > 0 && report.status.failing_since_ms != 0 && !report.lacks_mail_server;
-  const connect::Status& sink = *report.connector;
-  return sink.lag_records > 0 &&
-         (sink.failing_since_ms != 0 || sink.state == kRetrying || sink.state == kFailed || sink.state == kPaused);
-}
-
-}  // namespace
-
-Result<void> check_dropped_outputs(const DeploymentStatus& deployment, const ChangePlan& plan,
-                                   const std::vector<sql::Prepared>& statements) {
+// The objects that the change drops, except by FORCE. It may create them again.
+Names dropped_without_force(const ChangePlan& plan, const std::vector<sql::Prepared>& statements) {
   Names dropped;
   for (const ObjectChange& change : plan.changes) {
     if (change.action == ObjectChange::Action::kDropped) dropped.insert(change.name);
   }
   for (const sql::Prepared& one : statements) {
     const auto* const drop = std::get_if<sql::DropObjects>(&one.what);
-    if (drop == nullptr) continue;
-    for (const std::string& name : drop->names) drop->is_forced ? (void)dropped.erase(name) : (void)dropped.insert(name);
+    if (drop != nullptr) dropped.insert_range(drop->names);
+    if (drop != nullptr && drop->is_forced)
+      std::erase_if(dropped, [&](const auto& name) { return std::ranges::contains(drop->names, name); });
   }
-  for (const std::string& name : dropped) {
-    const ObjectEntry* const entry = deployment.objects().entry(name);
-    const std::optional<ObjectReport> report = entry != nullptr && entry->is_output() ? deployment.report(name) : std::nullopt;
-    if (!report || !has_stuck_output(*report)) continue;
-    const bool is_sink = entry->kind == sql::ObjectKind::kSink;
-    return fail(
-        query_error(SqlState::kObjectNotInPrerequisiteState,
-                    fmt::format("cannot drop {} \"{}\", because its receiver has yet to accept {}", name_of(entry->kind), name,
-                                is_sink ? "rows" : "messages"),
-                    fmt::format("Try again later, or correct it with CREATE OR REPLACE. To discard them, run DROP {} {} FORCE.",
-                                is_sink ? "SINK" : "ALERT", sql::print_name(name))));
-  }
-  return {};
+  return dropped;
 }
 
-std::vector<AbandonedTopic> plan_drain(const Objects& before, const ChangePlan& plan, const EditRequest& edit) {
-  std::vector<AbandonedTopic> topics;
+bool sends_each_row(const Objects& objects, const std::string& name) {
+  const sql::ObjectPtr object = objects.catalog.find(name);
+  return object->kind == sql::ObjectKind::kAlert || (object->kind == sql::ObjectKind::kSink && object->is_append_only);
+}
+
+bool has_receiver(const DataflowDefinition* output) {
+  const auto* const alert = output == nullptr ? nullptr : std::get_if<alert::Definition>(&output->definition);
+  return alert != nullptr ? !alert->notifications.empty() : output != nullptr && output->connector() != nullptr;
+}
+
+}  // namespace
+
+OutputDrain plan_drain(const Objects& before, const ChangePlan& plan, const EditRequest& edit,
+                       const std::vector<sql::Prepared>& statements) {
+  OutputDrain drain;
+  const Names dropped = dropped_without_force(plan, statements);
+  for (const std::string& name : dropped) {
+    if (has_receiver(before.dataflow(name))) drain.dropped.insert(name);
+  }
   for (const ObjectChange& change : plan.changes) {
     const sql::ObjectPtr old = before.catalog.find(change.name);
     const sql::ObjectPtr now = plan.next.catalog.find(change.name);
-    if (old == nullptr || now == nullptr || old->topic.empty() || old->topic == now->topic || old->name == edit.copied_table)
-      continue;
+    if (old == nullptr || old->topic.empty() || old->name == edit.copied_table) continue;
+    const bool is_dropped_table = old->kind == sql::ObjectKind::kTable && edit.dropped.contains(old->name);
+    if (!is_dropped_table && (now == nullptr || old->topic == now->topic)) continue;
     std::vector<std::string> outputs = before.catalog.dependents(old->name);
     std::erase_if(outputs, [&](const std::string& name) {
-      const sql::ObjectPtr object = before.catalog.find(name);
+      if (!sends_each_row(before, name)) return true;
+      if (edit.dropped.contains(name)) return !is_dropped_table || !drain.dropped.contains(name);
       // One that waits for ACCEPT goes on reading the old topic.
-      if (edit.dropped.contains(name) || edit.rebuilt.contains(name) ||
-          (!plan.new_dataflows.contains(name) && !edit.switches_table()))
-        return true;
-      return object->kind != sql::ObjectKind::kAlert && (object->kind != sql::ObjectKind::kSink || !object->is_append_only);
+      return edit.rebuilt.contains(name) || (!plan.new_dataflows.contains(name) && !edit.switches_table());
     });
-    if (!outputs.empty()) topics.push_back({old, std::move(outputs)});
+    if (!outputs.empty()) drain.topics.push_back({old, std::move(outputs)});
   }
-  std::ranges::sort(topics, {}, [](const AbandonedTopic& one) { return one.relation->topic; });
-  return topics;
+  std::ranges::sort(drain.topics, {}, [](const AbandonedTopic& one) { return one.relation->topic; });
+  return drain;
+}
+
+Task<Result<void>> drain_dropped_output(EngineContext* context, CurrentReads deployment, std::string name,
+                                        runtime::StopToken stop) {
+  const bool is_sink = connector_sink_named(deployment->objects(), name) != nullptr;
+  const bool is_drained = co_await has_delivered(context, deployment, name, true, stop);
+  if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
+  if (is_drained) co_return Result<void>();
+  co_return fail(
+      query_error(SqlState::kObjectNotInPrerequisiteState,
+                  fmt::format("cannot drop {} \"{}\", because its receiver has yet to accept {}", is_sink ? "sink" : "alert",
+                              name, is_sink ? "rows" : "messages"),
+                  fmt::format("Try again later, or correct it with CREATE OR REPLACE. To discard them, run DROP {} {} FORCE.",
+                              is_sink ? "SINK" : "ALERT", sql::print_name(name))));
 }
 
 Task<Result<void>> drain_outputs(EngineContext* context, CurrentReads deployment, Privileges* privileges, AbandonedTopic topic,
@@ -118,7 +149,7 @@ Task<Result<void>> drain_outputs(EngineContext* context, CurrentReads deployment
   for (const std::string& name : topic.outputs) {
     const Result<void> refreshed = co_await refresh_views(context, deployment, std::vector(1, name), &control, Refresh::kDurable);
     bool is_drained = refreshed.has_value();
-    if (is_drained) is_drained = co_await has_delivered(context, deployment, name, stop);
+    if (is_drained) is_drained = co_await has_delivered(context, deployment, name, false, stop);
     WEIR_CO_CHECK(control.check());
     if (is_drained) continue;
     const Names visible = co_await privileges->allowed(caller, auth::Permission::kDescribe, std::vector(1, name));

@@ -130,13 +130,13 @@ Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& 
 
 Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engine, std::string sql, ExecuteOptions options,
                                                                const auth::Caller* caller, TopicSwitch topic) {
-  std::vector<AbandonedTopic> abandoned;
-  if (!options.skips_known_version) topic.drain = &abandoned;  // nothing runs before the startup file is loaded
+  OutputDrain drain;
+  if (!options.skips_known_version) topic.drain = &drain;  // nothing runs before the startup file is loaded
   Result<StatementResults> results = co_await engine.ddl.execute(sql, options, caller, topic);
-  if (!results || abandoned.empty()) co_return results;
+  if (!results || !drain.is_needed()) co_return results;
   const runtime::StopToken stop = options.request->stop.token();
   std::map<std::string, std::shared_ptr<const void>> locks;
-  for (const AbandonedTopic& one : abandoned) {
+  for (const AbandonedTopic& one : drain.topics) {
     const std::string& name = one.relation->topic;
     if (!locks.contains(name)) {
       WEIR_CO_TRY(locks[name], co_await engine.queries.writer().lock(name, stop));
@@ -149,6 +149,8 @@ Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engi
     if (topic.replaced != nullptr || extent.has_records())
       WEIR_CO_CHECK(co_await drain_outputs(&engine.context, engine.deployment, &engine.privileges, one, caller, stop));
   }
+  for (const std::string& name : drain.dropped)
+    WEIR_CO_CHECK(co_await drain_dropped_output(&engine.context, engine.deployment, name, stop));
   topic.drain = nullptr;
   co_return co_await engine.ddl.execute(std::move(sql), std::move(options), caller, std::move(topic));
 }

@@ -19,7 +19,7 @@ struct TableRebuild {
   bool accepts = false;  // see ExecuteOptions
 };
 
-// Like DdlExecutor::execute(), but first drains the outputs whose input gets another topic (output_drain.h).
+// Like DdlExecutor::execute(), but first drains the outputs that the change affects (output_drain.h).
 Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engine, std::string sql, ExecuteOptions options,
                                                                const auth::Caller* caller, TopicSwitch topic = {});
 // For a statement that moves the table to a new topic. Errors: 2BP01 if an object writes to its topic.

@@ -41,7 +41,7 @@ struct TopicSwitch {
   TableRewrite* rewrite = nullptr;          // set if the text is a single ALTER TABLE
   std::optional<TopicExtent> drained = {};  // TRUNCATE: the records of the old topic that its sinks and alerts have handled
   // If set, a change that needs a drain is not stored, and fills this in instead.
-  std::vector<AbandonedTopic>* drain = nullptr;
+  OutputDrain* drain = nullptr;
   bool has_closed_topic = false;  // close_old_topic() may have changed the option
 };
 

@@ -6,6 +6,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/saved_versions.h"
 #include "weir/engine/catalog/state_reuse.h"
 #include "weir/sql/parser/lexer.h"
@@ -183,6 +184,13 @@ Result<void> check_table_switch(const Objects& before, const ChangePlan& plan, c
                               lossy->loss.empty() ? "" : " (" + lossy->loss + ")"));
   }
   if (std::ranges::any_of(plan.changes, loses_results)) return reject("an object that reads it would be rebuilt with loss");
+  // An alert recognizes the rows that have fired by their values.
+  const auto may_fire_again = [&](const std::string& name) {
+    const DataflowDefinition* const rebuilt = plan.next.dataflow(name);
+    return rebuilt != nullptr && notifies_old_rows(*rebuilt);
+  };
+  if (request.converts_values && std::ranges::any_of(plan.new_dataflows, may_fire_again))
+    return reject("an alert that reads it could notify about the converted rows again");
   if (is_copy && plan.next.file.saved.size() < before.file.saved.size())
     return reject("saved versions that read it would be discarded");
   return {};
