@@ -122,6 +122,8 @@ class SinkEdits(NodeTest):
         for sql in ("DROP SINK out", "DROP ALERT seen", "DROP TABLE events CASCADE", f"DROP SINK out; {self.sink()}"):
             with self.assertRaisesRegex(Failure, "has yet to accept|may not have delivered"):
                 self.node.query(sql)
+        file.write_text("CREATE ALERT seen AS SELECT n FROM events")
+        self.node.command("sql", "load", file)
         file.write_text("CREATE VIEW one AS SELECT 1")
         with self.assertRaisesRegex(Failure, "has yet to accept"):
             self.node.command("sql", "load", file)

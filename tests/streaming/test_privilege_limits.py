@@ -123,8 +123,8 @@ class SchemaPrivilegeTest(SecuredTest):
 
     def test_a_revoke_that_changes_nothing_fails(self):
         self.node.query("CREATE TABLE billing.pay (n int)", "GRANT SELECT ON ALL TABLES IN SCHEMA billing TO bob")
-        for grantee in ("bob", "finance"):
-            self.assert_rejected("would remain", None, f"REVOKE SELECT ON billing.pay FROM {grantee}")
+        for privilege in ("billing.pay FROM bob", "billing.pay FROM finance", 'topics."billing.pay" FROM finance'):
+            self.assert_rejected("would remain", None, f"REVOKE SELECT ON {privilege}")
 
     def test_a_grant_opens_no_dropped_sink(self):
         self.node.query("CREATE SINK billing.export FROM orders", "DROP SINK billing.export")

@@ -349,6 +349,13 @@ class TableChangesTest(NodeTest):
         self.load("CREATE TABLE t (other text, more int)")
         self.assertEqual(self.rows(), [])
 
+    def test_records_after_a_drop_belong_to_the_next_table(self):
+        self.node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", "DROP TABLE t")
+        self.node.produce_lines("t", ['{"id": 2}'])
+        self.node.restart()
+        self.node.query("CREATE TABLE t (id int)")
+        self.assertEqual(self.rows(), ["2"])
+
     def test_the_records_of_another_program_need_a_choice(self):
         self.node.create_topic("t")
         self.node.produce_lines("t", ['{"id": 1}'])

@@ -21,14 +21,15 @@ using metadata::ConfigScope;
 std::string fields_of(const PartitionConfig& config) {
   const storage::LogOptions& log = config.log;
   const record::ValidationRules& rules = config.rules;
-  return fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {} | {} {} {} {} {} {} {} | {} {} {} {} | {} {}", log.segment_bytes,
+  return fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {} | {} {} {} {} {} {} {} | {} {} {} {} | {} {} {}", log.segment_bytes,
                      log.segment_ms, log.segment_jitter_ms, log.segment_index_bytes, log.index_interval_bytes, log.flush_messages,
                      log.flush_ms, static_cast<int>(config.flush_on_ack), log.retention_ms, log.retention_bytes,
                      log.cleanup_delete, log.file_delete_delay_ms, log.producer_id_expiration_ms, rules.batch_bytes_max,
                      static_cast<int>(rules.timestamp_type), rules.timestamp_before_max_ms, rules.timestamp_after_max_ms,
                      rules.keys_required, rules.compression ? static_cast<int>(*rules.compression) : -1, rules.compression_level,
                      config.cleaning.dirty_ratio_min, config.cleaning.lag_ms_min, config.cleaning.lag_ms_max,
-                     config.cleaning.delete_retention_ms, config.min_insync_replicas, config.record_bytes_max.value_or(-1));
+                     config.cleaning.delete_retention_ms, config.min_insync_replicas, config.record_bytes_max.value_or(-1),
+                     config.rejects_producers);
 }
 
 // A cluster of one topic, with values in the places where they can stand.

@@ -151,6 +151,8 @@ class GrantPlanner {
                               "Grant them to a role, and the role to the group."));
     }
     if (change_.target == AccessTarget::kObjects && name.starts_with(sql::kTopicsSchema)) {
+      if (change_.action == AccessAction::kRevoke)
+        WEIR_CHECK(check_no_prefix_acl(name.substr(sql::kTopicsSchema.size()), grantee.text()));
       for (const int8_t operation : operations_)
         apply(allowing(grantee.text(), operation, name.substr(sql::kTopicsSchema.size())));
       return {};
@@ -243,17 +245,28 @@ class GrantPlanner {
                     "First run GRANT SELECT ON topics.\"NAME\" for each, or delete those that nothing uses."));
   }
 
+  Result<void> check_no_prefix_acl(const std::string& name, const std::string& principal) const {
+    for (const AclBinding& acl : acls_) {
+      const bool is_revoked = (acl.operation == kAclRead || acl.operation == kAclWrite) && operations_.contains(acl.operation);
+      if (!is_revoked || !name.starts_with(acl.resource) || acl != allowing(principal, acl.operation, acl.resource, kAclPrefixed))
+        continue;
+      return fail(query_error(
+          SqlState::kObjectNotInPrerequisiteState,
+          fmt::format("the privileges on \"{}\" would remain, because they are granted on the prefix \"{}\"", name, acl.resource),
+          "Revoke the grant on that schema or prefix, or add a denial with weir acl deny."));
+    }
+    return {};
+  }
+
   // In PostgreSQL, a grant on all tables is one on each, so this REVOKE would end it.
   Result<void> check_no_schema_privilege(const ObjectEntry& entry, const std::string& principal) const {
+    WEIR_CHECK(check_no_prefix_acl(entry.name, principal));
     const std::string_view name = catalog_.schema_of(entry.name);
     if (name.empty() || entry.kind == sql::ObjectKind::kAlert) return {};
     const ObjectEntry& schema = *objects_.entry(sql::schema_prefix(name));
     bool remains = operations_.contains(kAclRead) && acls_.contains(allowing(principal, kAclRead, resource_of(schema)));
     for (const sql::Privilege one : sql::kRowPrivileges)
       remains = remains || (names_privilege(one) && acls_.contains(allowing(principal, kAclWrite, resource_of(schema, one))));
-    for (const int8_t operation : {kAclRead, kAclWrite})
-      remains = remains ||
-                (operations_.contains(operation) && acls_.contains(allowing(principal, operation, schema.name, kAclPrefixed)));
     if (!remains) return {};
     return fail(query_error(
         SqlState::kObjectNotInPrerequisiteState,

@@ -163,7 +163,7 @@ struct TableTopic {
     kMissingValue,   // a table that was dropped or replaced had `value` as the WHEN MISSING value of the field `column`
     kTopicId,        // the other facts are about the topic with the ID `value`
     kDefinition,     // `value` is the statement of the table `column`, which no longer reads the topic
-    kReplaceable,    // DROP TABLE without FORCE has removed the table `column`
+    kReplaceable,    // DROP TABLE without FORCE has removed the table `column`; `value` is a TableStart at that time
     kOmittedColumn,  // a new definition has omitted the column with the field `column` and the declaration `value`
     kDroppedField,   // ALTER TABLE has dropped the column with the field `column`
     kMovedFrom,      // ALTER TABLE has copied the rows of the table `column` here from the topic `value`

@@ -52,8 +52,10 @@ bool may_have_same_target(const DataflowDefinition& old, const DataflowDefinitio
 }
 
 bool has_other_location(const DataflowDefinition& old, const DataflowDefinition& next) {
-  return old.connector() != nullptr && next.connector() != nullptr &&
-         old.connector()->location_text() != next.connector()->location_text();
+  if (old.connector() == nullptr || next.connector() == nullptr) return false;
+  const std::string from = old.connector()->location_text();
+  const std::string to = next.connector()->location_text();
+  return !from.empty() && !to.empty() && from != to;
 }
 
 bool notifies_old_rows(const DataflowDefinition& output) {

@@ -108,7 +108,9 @@ OutputDrain plan_drain(const Objects& before, const ChangePlan& plan, const Edit
   OutputDrain drain;
   const Names dropped = dropped_without_force(plan, statements);
   for (const std::string& name : dropped) {
-    if (has_receiver(before.dataflow(name))) drain.dropped.insert(name);
+    // An alert may have messages of an earlier definition.
+    const DataflowDefinition* const output = before.dataflow(name);
+    if (output != nullptr && (output->is_alert() || output->connector() != nullptr)) drain.dropped.insert(name);
   }
   for (const ObjectChange& change : plan.changes) {
     const sql::ObjectPtr old = before.catalog.find(change.name);
@@ -119,11 +121,12 @@ OutputDrain plan_drain(const Objects& before, const ChangePlan& plan, const Edit
     std::vector<std::string> outputs = before.catalog.dependents(old->name);
     std::erase_if(outputs, [&](const std::string& name) {
       if (!sends_each_row(before, name)) return true;
-      if (edit.dropped.contains(name)) return !is_dropped_table || !drain.dropped.contains(name);
+      if (edit.dropped.contains(name))
+        return !is_dropped_table || !dropped.contains(name) || !has_receiver(before.dataflow(name));
       // One that waits for ACCEPT goes on reading the old topic.
       return edit.rebuilt.contains(name) || (!plan.new_dataflows.contains(name) && !edit.switches_table());
     });
-    if (!outputs.empty()) drain.topics.push_back({old, std::move(outputs)});
+    if (!outputs.empty()) drain.topics.push_back({old, std::move(outputs), is_dropped_table});
   }
   std::ranges::sort(drain.topics, {}, [](const AbandonedTopic& one) { return one.relation->topic; });
   return drain;
@@ -155,7 +158,7 @@ Task<Result<void>> drain_outputs(EngineContext* context, CurrentReads deployment
     const Names visible = co_await privileges->allowed(caller, auth::Permission::kDescribe, std::vector(1, name));
     co_return fail(
         query_error(SqlState::kObjectNotInPrerequisiteState,
-                    fmt::format("{} \"{}\" cannot leave its records behind, because {} may not have delivered all of its rows",
+                    fmt::format("cannot discard the rows of {} \"{}\", because {} may not have delivered all of them",
                                 name_of(topic.relation->kind), topic.relation->name,
                                 visible.empty() ? "a sink or an alert" : fmt::format("\"{}\"", name)),
                     "Try again when it runs and has caught up, or accept the loss with weir sql load --yes -e STATEMENT."));

@@ -17,6 +17,7 @@ namespace weir::engine {
 struct AbandonedTopic {
   sql::ObjectPtr relation;           // before the change, which moves it or drops the table
   std::vector<std::string> outputs;  // a sink with a key is omitted, because its target converges to its query
+  bool is_dropped = false;
 };
 
 struct OutputDrain {

@@ -143,8 +143,8 @@ Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engi
     }
     WEIR_CO_TRY(const TopicExtent extent, co_await read_topic_extent(&engine.context, name));
     if (!extent.exists()) continue;
-    if (topic.replaced != nullptr) {
-      WEIR_CO_TRY(topic.drained, co_await committed_extent(&engine.context, name, stop));
+    if (topic.replaced != nullptr || one.is_dropped) {
+      WEIR_CO_TRY(topic.drained[name], co_await committed_extent(&engine.context, name, stop));
     }
     if (topic.replaced != nullptr || extent.has_records())
       WEIR_CO_CHECK(co_await drain_outputs(&engine.context, engine.deployment, &engine.privileges, one, caller, stop));

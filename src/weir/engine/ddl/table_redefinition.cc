@@ -36,6 +36,7 @@ class TableRedefiner {
     }
     if (is_unit()) leave_removed_tables();
     co_await note_topic_ids();
+    co_await note_dropped_ends();
     choice_.sql = edits_.apply(original);
     co_return choice_.sql != original;
   }
@@ -75,6 +76,7 @@ class TableRedefiner {
     notes.set(Fact::kDefinition, name, table->statement);
     notes.erase(Fact::kTopicId, "");
     if (is_replaceable) notes.set(Fact::kReplaceable, name);
+    if (is_replaceable) dropped_.emplace(name, table->topic);
     noted_topics_.insert(table->topic);
     tables_[name].reset();
   }
@@ -100,6 +102,28 @@ class TableRedefiner {
       else if (!notes.all(Fact::kDefinition).empty())
         notes.forget_records();
     }
+  }
+
+  // A producer may go on writing. Those records belong to the next table of the name.
+  Task<void> note_dropped_ends() {
+    for (const auto& [name, topic] : dropped_) {
+      TopicNotes notes(choice_.topics, topic);
+      if (notes.find(Fact::kReplaceable, name) == nullptr || notes.find(Fact::kTopicId) == nullptr) continue;
+      const Result<TopicExtent> extent = co_await read_topic_extent(&context_, topic);
+      if (!extent || !extent->exists()) continue;
+      const Result<streams::TableStart> end = co_await start_after(topic, &*extent);
+      if (end) notes.set(Fact::kReplaceable, name, end->text());
+    }
+  }
+
+  Task<Result<streams::TableStart>> start_after(std::string topic, const TopicExtent* extent) {
+    client::Admin admin(context_.cluster);
+    streams::TableStart start{.offsets = extent->ends, .topic = extent->id};
+    const auto newest = co_await admin.list_offsets(topic, {}, client::kMaxTimestamp, context_.patience(kTopicExtentTimeMax));
+    if (!newest && newest.error().code() != ErrorCode::kUnsupportedVersion) co_return fail(newest.error());
+    start.until_ms = context_.env.clock.wall_ms();
+    for (size_t i = 0; newest && i < newest->size(); ++i) start.until_ms = std::max(start.until_ms, (*newest)[i].timestamp);
+    co_return start;
   }
 
   Task<Result<void>> follow(const sql::Prepared* prepared, const sql::Statement* statement) {
@@ -251,13 +275,12 @@ class TableRedefiner {
           as_warnings(fmt::format("table \"{}\" starts empty, and is stored in the new topic \"{}\"", table->name, generated));
       co_return Result<void>();
     }
-    client::Admin admin(context_.cluster);
-    streams::TableStart start{.offsets = table->extent.ends, .topic = table->extent.id};
-    const auto newest = co_await admin.list_offsets(topic, {}, client::kMaxTimestamp, context_.patience(kTopicExtentTimeMax));
-    if (!newest && newest.error().code() != ErrorCode::kUnsupportedVersion) co_return fail(newest.error());
-    start.until_ms = context_.env.clock.wall_ms();
-    for (size_t i = 0; newest && i < newest->size(); ++i) start.until_ms = std::max(start.until_ms, (*newest)[i].timestamp);
-    table->next.set_option(streams::kTableStartOption, start.text());
+    const TableTopic* const dropped = table->notes.find(Fact::kReplaceable, table->name);
+    std::optional<streams::TableStart> start = streams::TableStart::parse(dropped != nullptr ? dropped->value : "");
+    if (!start || start->topic != table->extent.id) {
+      WEIR_CO_TRY(start, co_await start_after(topic, &table->extent));
+    }
+    table->next.set_option(streams::kTableStartOption, start->text());
     notices = as_warnings(fmt::format(
         "table \"{0}\" starts empty. To read the earlier records of its topic, create another table WITH (topic = '{1}')",
         table->name, topic));
@@ -339,6 +362,7 @@ class TableRedefiner {
   DefaultTopics::Choice& choice_ = text_.choice;
   std::map<std::string, std::optional<Table>> tables_;  // those that the text has changed so far
   std::set<std::string> noted_topics_;
+  std::map<std::string, std::string> dropped_;  // the topics of the tables that DROP has removed
   sql::TextEdits edits_;
 };
 

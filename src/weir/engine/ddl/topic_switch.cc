@@ -16,15 +16,19 @@ namespace weir::engine {
 namespace {
 
 Task<Result<void>> check_no_new_records(EngineContext* context, const TopicSwitch* change) {
-  const TopicExtent* const before = change->handled();
-  if (before == nullptr) co_return Result<void>();
-  WEIR_CO_TRY(const TopicExtent now, co_await read_topic_extent(context, change->replaced->topic));
-  if (now.id == before->id && now.ends == before->ends) co_return Result<void>();
-  co_return fail(query_error(
-      SqlState::kObjectInUse,
-      fmt::format("cannot {} table \"{}\", because its topic received records during the {}",
-                  change->keeps_rows ? "alter" : "truncate", change->replaced->name, change->keeps_rows ? "copy" : "statement"),
-      "Stop its writers and end their transactions, then repeat the statement."));
+  for (const auto& [topic, before] : change->handled()) {
+    WEIR_CO_TRY(const TopicExtent now, co_await read_topic_extent(context, topic));
+    if (now.id == before.id && now.ends == before.ends) continue;
+    const std::string action =
+        change->replaced == nullptr
+            ? "drop a table"
+            : fmt::format("{} table \"{}\"", change->keeps_rows ? "alter" : "truncate", change->replaced->name);
+    co_return fail(query_error(SqlState::kObjectInUse,
+                               fmt::format("cannot {}, because its topic received records during the {}", action,
+                                           change->keeps_rows ? "copy" : "statement"),
+                               "Stop its writers and end their transactions, then repeat the statement."));
+  }
+  co_return Result<void>();
 }
 
 }  // namespace
@@ -63,10 +67,15 @@ void TopicSwitch::add_notes(std::vector<TableTopic>& entries) const {
     entries.push_back({generated, true});
 }
 
+std::map<std::string, TopicExtent> TopicSwitch::handled() const {
+  if (keeps_rows) return {{replaced->topic, *rewrite->copied}};
+  return drained;
+}
+
 Task<Result<void>> TopicSwitch::close_old_topic(EngineContext* context) {
-  if (replaced == nullptr) co_return Result<void>();
   // A statement that must fail anyway does not interrupt the producers.
   WEIR_CO_CHECK(co_await check_no_new_records(context, this));
+  if (replaced == nullptr) co_return Result<void>();
   WEIR_CO_TRY(const TopicAccess access, co_await read_topic_access(context, replaced->topic));
   if (access != TopicAccess::kUnknown) {
     has_closed_topic = access == TopicAccess::kWritable;
@@ -79,12 +88,13 @@ Task<Result<void>> TopicSwitch::close_old_topic(EngineContext* context) {
 }
 
 Task<void> TopicSwitch::report_late_records(EngineContext* context, Warnings* warnings) const {
-  if (handled() == nullptr || has_closed_topic) co_return;
+  if (replaced == nullptr || has_closed_topic || handled().empty()) co_return;
+  const std::vector<int64_t> ends = handled().at(replaced->topic).ends;
   const Result<TopicExtent> now = co_await read_topic_extent(context, replaced->topic);
-  if (!now || !now->exists() || now->ends == handled()->ends) co_return;
+  if (!now || !now->exists() || now->ends == ends) co_return;
   append_warning(*warnings, fmt::format("topic \"{}\" has received records during the switch, which {}. They begin at offsets {}",
                                         replaced->topic, keeps_rows ? "the table lacks" : "sinks and alerts may lack",
-                                        fmt::join(handled()->ends, ", ")));
+                                        fmt::join(ends, ", ")));
 }
 
 }  // namespace weir::engine

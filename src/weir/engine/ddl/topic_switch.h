@@ -1,6 +1,7 @@
 // The part of a DDL change that gives a table a new topic, which has been filled before (table_rebuild.h, table_rewrite.h).
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,18 +29,20 @@ struct TopicSwitch {
   Result<void> follow(const std::vector<sql::Prepared>& statements);
   bool awaits_copy() const { return keeps_rows && !rewrite->copied; }
   void add_notes(std::vector<TableTopic>& entries) const;
-  // Makes the topic of `replaced` read-only, if its brokers can. Errors: 55006 if it has records that were not copied or drained.
+  // Makes the topic of `replaced` read-only, if its brokers can. Errors: 55006 if a topic has records that were not copied or
+  // drained.
   Task<Result<void>> close_old_topic(EngineContext* context);
   // For a topic that has stayed writable.
   Task<void> report_late_records(EngineContext* context, Warnings* warnings) const;
-  // The records of the old topic that were copied or drained. Null if none had to be.
-  const TopicExtent* handled() const { return keeps_rows ? &*rewrite->copied : drained ? &*drained : nullptr; }
+  // By topic: the records that were copied or drained.
+  std::map<std::string, TopicExtent> handled() const;
 
-  std::string generated = {};               // the result of generate_topic_name() that the statement names, or empty
-  sql::ObjectPtr replaced = {};             // the table from which the statement was derived. It must be unchanged. May be null
-  bool keeps_rows = false;                  // the new topic has the rows of `replaced`
-  TableRewrite* rewrite = nullptr;          // set if the text is a single ALTER TABLE
-  std::optional<TopicExtent> drained = {};  // TRUNCATE: the records of the old topic that its sinks and alerts have handled
+  std::string generated = {};       // the result of generate_topic_name() that the statement names, or empty
+  sql::ObjectPtr replaced = {};     // the table from which the statement was derived. It must be unchanged. May be null
+  bool keeps_rows = false;          // the new topic has the rows of `replaced`
+  TableRewrite* rewrite = nullptr;  // set if the text is a single ALTER TABLE
+  // By the topic of a truncated or dropped table: the records that its sinks and alerts have handled.
+  std::map<std::string, TopicExtent> drained = {};
   // If set, a change that needs a drain is not stored, and fills this in instead.
   OutputDrain* drain = nullptr;
   bool has_closed_topic = false;  // close_old_topic() may have changed the option
