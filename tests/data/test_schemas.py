@@ -105,7 +105,7 @@ class SchemaTest(PostgresTest):
             node.query("INSERT INTO dev.stock VALUES (666)", "DROP SCHEMA dev CASCADE")
         assert_refused("has the records of a copy", table, "--schema", "dev", "--live")
         self.load(table, "--schema", "dev")
-        node.query("ALTER TABLE dev.stock SET SCHEMA shop")
+        node.query("INSERT INTO dev.stock VALUES (666)", "ALTER TABLE dev.stock SET SCHEMA shop")
         self.load(table, "--schema", "dev")
         self.assertEqual(node.query("SELECT * FROM shop.stock", "SELECT count(*) FROM dev.stock"), ["666", "0"])
         self.assertIn("no schema of search_path exists", node.psql("SET search_path = dve", "DELETE FROM stock").stderr)

@@ -125,7 +125,7 @@ class Postgres(ConnectorTest):
         self.cluster[0].query(create)
         self.wait_for_state("flushed", "running", self.elsewhere("flushed"))
         self.pg("DROP TABLE flushed")
-        self.assertIn("rows that its target does not have: 1", execute_with_waiting_row("DROP SINK flushed", 3))
+        self.assertIn("rows that its target does not have: 1", execute_with_waiting_row("DROP SINK flushed FORCE", 3))
 
     def test_suspended_source(self):
         """Property: an owner that is suspended while it holds the slot neither blocks its successor nor does harm when it

@@ -356,6 +356,22 @@ class TableChangesTest(NodeTest):
         self.node.query("CREATE TABLE t (id int)")
         self.assertEqual(self.rows(), ["2"])
 
+    def test_no_definition_undoes_a_truncate(self):
+        """Fails if naming the first topic brings back truncated rows, or if naming any other one deletes the current rows."""
+        self.node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", "TRUNCATE t")
+        self.assert_rejected({"CREATE OR REPLACE TABLE t (id int) WITH (topic = 't')": "55000"})
+        self.node.query("INSERT INTO t VALUES (2)")
+        self.assert_rejected({"CREATE OR REPLACE TABLE t (id int) WITH (topic = 'other')": "55000"})
+        self.assertEqual(self.rows(), ["2"])
+
+    def test_a_table_adopts_no_dropped_sink(self):
+        self.node.query("CREATE TABLE u (id int)", "INSERT INTO u VALUES (1)", "CREATE SINK t FROM u")
+        self.eventually(lambda: len(self.node.sink_records("t")), 1)
+        self.node.query("DROP SINK t")
+        self.assert_rejected({"CREATE TABLE t (id int)": "55000"})
+        self.node.query(EMPTY, "CREATE TABLE t (id int)")
+        self.assertEqual(self.rows(), [])
+
     def test_the_records_of_another_program_need_a_choice(self):
         self.node.create_topic("t")
         self.node.produce_lines("t", ['{"id": 1}'])
@@ -368,8 +384,14 @@ class TableChangesTest(NodeTest):
 
     def test_the_old_topic_rejects_records(self):
         """Fails if a producer gets an acknowledgement for a record that reaches no table, or if a new table cannot be written."""
-        for name, move in (("t", "ALTER TABLE t ADD PRIMARY KEY (id)"), ("u", "TRUNCATE u")):
-            self.node.query(f"CREATE TABLE {name} (id int)", move)
+        moves = {
+            "t": ["ALTER TABLE t ADD PRIMARY KEY (id)"],
+            "u": ["TRUNCATE u"],
+            "v": ["INSERT INTO v VALUES (1)", "DROP TABLE v", "CREATE TABLE public.v (id int)"],
+            "w": ["INSERT INTO w VALUES (1)", "DROP TABLE w", "CREATE TABLE w (id int PRIMARY KEY)"],
+        }
+        for name, move in moves.items():
+            self.node.query(f"CREATE TABLE {name} (id int)", *move)
             with self.assertRaisesRegex(Failure, "read-only"):
                 self.node.produce(name, [{"value": {"id": 1}}])
             self.node.query(f"DROP TABLE {name}", f"CREATE TABLE {name} (id int)", f"INSERT INTO {name} VALUES (2)")

@@ -82,7 +82,7 @@ std::vector<sql::Statement> drops_and_tables_in(const sql::SourceText& text) {
   return found;
 }
 
-// A grant on a schema must not open them unnoticed (grant_plan.cc).
+// Neither a grant on a schema nor a new table may open them unnoticed.
 void note_former_outputs(const Objects& before, Objects& next) {
   for (const auto& [name, old] : before.catalog.all()) {
     const sql::ObjectPtr now = next.catalog.find(name);
@@ -90,7 +90,7 @@ void note_former_outputs(const Objects& before, Objects& next) {
       const std::string& written = (*old).*topic;
       const bool is_output = topic != &sql::Object::topic || old->kind == sql::ObjectKind::kSink ||
                              old->source_connector != nullptr || !old->parent.empty();
-      if (is_output && written.contains('.') && (now == nullptr || (*now).*topic != written))
+      if (is_output && !written.empty() && (now == nullptr || (*now).*topic != written))
         TopicNotes(next.file.table_topics, written).set(TableTopic::Fact::kFormerOutput);
     }
   }
@@ -130,16 +130,17 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
   const bool is_known = notes.find(TableTopic::Fact::kCreated) != nullptr;
   const bool is_truncated = notes.find(TableTopic::Fact::kTruncated) != nullptr;
   bool is_avoided = is_taken || (has_records && (is_truncated || old_rows == OldRows::kAvoid));
-  if (is_truncated && !is_avoided) {
+  if (is_known && !is_avoided) {
     const Result<TopicAccess> access = co_await read_topic_access(&context_, table);
     is_avoided = access && *access == TopicAccess::kReadOnly;
   }
   if (is_known && is_avoided) {
     std::string topic = generate_topic_name(context_.env, table);
     choice->topics.push_back({topic, true});
+    if (!is_taken) choice->abandoned.insert(table);
     choice->notices[table] = as_warnings(fmt::format(
         "table \"{0}\" is stored in the new topic \"{1}\", because topic \"{0}\" has the rows of a {2} table. To use those rows, "
-        "create it WITH (topic = '{0}')",
+        "create a source WITH (topic = '{0}')",
         table, topic,
         is_taken       ? "renamed"
         : is_truncated ? "truncated or rewritten"

@@ -11,6 +11,7 @@
 #include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/access/inlined_definitions.h"
 #include "weir/engine/catalog/object_identity.h"
+#include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
@@ -30,6 +31,7 @@
 #include "weir/sql/endpoint.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/session_time_zone.h"
+#include "weir/sql/table_alteration.h"
 #include "weir/streams/sink/key_compatibility.h"
 #include "weir/streams/sink/key_tracking.h"
 
@@ -211,7 +213,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(topic.follow(text.prepared));
   options.dry_run = options.dry_run || topic.awaits_copy();
   if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(sql, &text, &options, caller);
-  const TableRedefinition tables{context_, *deployment_, rest.catalog, text.prepared, options, chosen};
+  const TableRedefinition tables{context_, *deployment_, rest.catalog, text.prepared, options, chosen, topic.replaced != nullptr};
   WEIR_CO_TRY(const bool is_completed, co_await redefine_tables(tables));
   if (is_completed) {
     rest = without_unit(store_.objects(), options.unit, input->author.name, input->creates);
@@ -316,6 +318,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   co_await record_first_offsets(&context_, &*plan);
   WEIR_CO_CHECK(co_await offset_groups_.prepare_change(&*plan));
   WEIR_ASSERT(!topic.awaits_copy() && !options.dry_run);
+  WEIR_CO_CHECK(co_await close_unused_topics(&context_, &plan->next, std::move(chosen.abandoned)));
   WEIR_CO_CHECK(co_await store_change(&change, std::move(acls), &topic));
   co_return std::move(text.results);
 }

@@ -53,10 +53,11 @@ Drain drain_of(const DeploymentStatus& deployment, const std::string& name, cons
   return is_evaluated ? Drain::kDone : Drain::kRunning;
 }
 
+// Another owner also commits the waiting rows of a sink.
 Task<void> update_report(CurrentReads deployment, std::string name, runtime::StopToken stop) {
   const ObjectEntry* const entry = deployment->objects().entry(name);
   if (entry != nullptr && deployment->jobs().find(entry->job) == nullptr)
-    (void)co_await deployment->request_report(entry->job, stop);
+    (void)co_await deployment->request_report(entry->job, name, stop);
 }
 
 // Whether the output has passed on every row that it has read.

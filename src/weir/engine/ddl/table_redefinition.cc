@@ -136,7 +136,10 @@ class TableRedefiner {
     const sql::Object& object = *create->object;
     const std::optional<Table> old = current(object.name);
     if (old && old->statement == object.text) co_return Result<void>();
-    if (old && old->topic != object.topic) leave(object.name, false);
+    if (old && old->topic != object.topic) {
+      if (!text_.switches_topic && !text_.options.accepts) WEIR_CO_CHECK(co_await check_other_topic(&object, old->topic));
+      leave(object.name, false);
+    }
     Definition table{object.name,
                      sql::TableText(object.text),
                      {choice_.topics, object.topic},
@@ -152,6 +155,24 @@ class TableRedefiner {
     }
     enter(table);
     co_return Result<void>();
+  }
+
+  Task<Result<void>> check_other_topic(const sql::Object* table, std::string old_topic) {
+    const TableTopic* const created = find_table_topic(choice_.topics, {old_topic});
+    std::string harm;
+    if (TopicNotes(choice_.topics, table->topic).find(Fact::kTruncated) != nullptr) {
+      WEIR_CO_TRY(const TopicExtent wanted, co_await read_topic_extent(&context_, table->topic));
+      if (wanted.has_records()) harm = "it would get the rows that TRUNCATE or ALTER TABLE has left there";
+    }
+    if (created != nullptr && created->is_generated) {
+      WEIR_CO_TRY(const TopicExtent current, co_await read_topic_extent(&context_, old_topic));
+      if (current.has_records()) harm = "its current rows would be deleted with their generated topic";
+    }
+    if (harm.empty()) co_return Result<void>();
+    co_return fail(
+        query_error(SqlState::kObjectNotInPrerequisiteState,
+                    fmt::format("cannot move table \"{}\" to topic \"{}\", because {}", table->name, table->topic, harm),
+                    "Omit the option topic, or accept that with weir sql load --yes."));
   }
 
   // The statement now says what the notes about the table and its fields did.
@@ -240,17 +261,18 @@ class TableRedefiner {
     const bool is_unnamed = choice_.unnamed.contains(table.name);
     const bool is_own_topic = is_unnamed && table.notes.find(Fact::kCreated) != nullptr;
     const bool was_dropped = table.notes.find(Fact::kReplaceable, table.name) != nullptr;
-    if (is_unit() && !was_dropped) return false;  // a file declares its tables again at every load
+    const bool has_output = is_unnamed && table.previous.empty() && table.notes.find(Fact::kFormerOutput) != nullptr;
+    if (is_unit() && !was_dropped && !has_output) return false;  // a file declares its tables again at every load
     const auto& settings = text_.options.request->session.settings;
     if (const auto setting = settings.find(kRecreateTablesEmpty); setting != settings.end() && setting->second == "on")
-      return is_own_topic || !table.previous.empty();
-    if (!is_unnamed || table.previous.empty() || (is_own_topic && was_dropped)) return is_own_topic;
+      return is_own_topic || has_output || !table.previous.empty();
+    if (!is_unnamed || (table.previous.empty() && !has_output) || (is_own_topic && was_dropped)) return is_own_topic;
     // The records may be another program's, or a stopped reader may expect them.
-    return fail(
-        query_error(SqlState::kObjectNotInPrerequisiteState,
-                    fmt::format("topic \"{}\" still has the rows of the dropped table \"{}\"", table.notes.topic(), table.name),
-                    fmt::format("To keep them, create the table WITH (topic = '{}'). To start empty, SET {} = on.",
-                                table.notes.topic(), kRecreateTablesEmpty)));
+    return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                            fmt::format("topic \"{}\" still has the rows of a dropped {}", table.notes.topic(),
+                                        has_output ? "sink or source" : "table"),
+                            fmt::format("To keep them, create the table WITH (topic = '{}'). To start empty, SET {} = on.",
+                                        table.notes.topic(), kRecreateTablesEmpty)));
   }
 
   // The table stays in its topic, so that Kafka clients need no change, unless the cleanup policy or the schemas would not fit.
@@ -269,6 +291,7 @@ class TableRedefiner {
       const std::string generated = generate_topic_name(context_.env, table->name);
       leave(table->name, false);
       table->notes.set(Fact::kTruncated);
+      if (table->notes.find(Fact::kCreated) != nullptr) choice_.abandoned.insert(topic);
       choice_.topics.push_back({generated, true});
       table->next.set_option("topic", generated);
       notices =
@@ -277,13 +300,13 @@ class TableRedefiner {
     }
     const TableTopic* const dropped = table->notes.find(Fact::kReplaceable, table->name);
     std::optional<streams::TableStart> start = streams::TableStart::parse(dropped != nullptr ? dropped->value : "");
-    if (!start || start->topic != table->extent.id) {
+    if (!start) {
       WEIR_CO_TRY(start, co_await start_after(topic, &table->extent));
     }
     table->next.set_option(streams::kTableStartOption, start->text());
-    notices = as_warnings(fmt::format(
-        "table \"{0}\" starts empty. To read the earlier records of its topic, create another table WITH (topic = '{1}')",
-        table->name, topic));
+    notices = as_warnings(
+        fmt::format("table \"{0}\" starts empty. To read the earlier records of its topic, create a source WITH (topic = '{1}')",
+                    table->name, topic));
     co_return Result<void>();
   }
 

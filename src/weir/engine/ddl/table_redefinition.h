@@ -17,6 +17,7 @@ struct TableRedefinition {
   const std::vector<sql::Prepared>& statements;  // those of `choice.sql`; they are authorized
   const ExecuteOptions& options;
   DefaultTopics::Choice& choice;
+  bool switches_topic = false;  // the text is a TRUNCATE, or an ALTER TABLE that copies the rows
 };
 
 // Updates `choice`, and returns whether its text has changed. Errors: those of StoredRowsCheck and of the brokers.

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/connect/sink/connector_sink_writer.h"
 #include "weir/engine/failover/job_health.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
@@ -40,6 +41,7 @@ bool JobReports::answer_requests() {
     const uint64_t epoch = job->status().frontier.epoch;
     if (state.pending == state.answered) {
       state.pending = known->request;
+      if (connect::ConnectorSinkWriter* const writer = job->connector_writer(known->flushed_sink)) writer->request_flush();
       // The epoch that is running may have missed the last changes of the views that it reads.
       state.epoch = job->spec().inputs.empty() ? 0 : epoch + 2;
     }
@@ -185,10 +187,10 @@ std::optional<connect::Status> JobReports::source_status(std::string_view name) 
   return sources_.status(name, report == nullptr || report->objects.empty() ? std::nullopt : report->objects.front().connector);
 }
 
-Task<const JobSpec*> JobReports::request_report(uint64_t job, runtime::StopToken stop) {
+Task<const JobSpec*> JobReports::request_report(uint64_t job, std::string flushed_sink, runtime::StopToken stop) {
   runtime::Executor& executor = context_.env.executor;
   const std::string workload = job_workload(job);
-  StatusTopic::Record request{workload, "", Bytes()};
+  StatusTopic::Record request{workload, "", to_bytes(flushed_sink)};
   const Result<Offset> written = co_await topic_.write(Records(1, request), stop);
   const Deadline deadline = Deadline::at(executor.now() + kReportRequestTimeMax);
   while (written && executor.now() < deadline.when) {

@@ -39,7 +39,7 @@ class JobReports {
   // These three are described in job/deployment_status.h.
   const ObjectReport* published(uint64_t job, std::string_view name) const;
   std::optional<connect::Status> source_status(std::string_view name) const;
-  Task<const JobSpec*> request_report(uint64_t job, runtime::StopToken stop);
+  Task<const JobSpec*> request_report(uint64_t job, std::string flushed_sink, runtime::StopToken stop);
 
  private:
   using Records = std::vector<StatusTopic::Record>;

@@ -34,8 +34,8 @@ class SharedDeployment final : public Deployment {
   Result<void> check_loaded(std::string_view name) const override;
   void keep_loaded(std::string_view name) override;
   const ObjectReport* published(uint64_t job, std::string_view name) const override { return reports_.published(job, name); }
-  Task<const JobSpec*> request_report(uint64_t job, runtime::StopToken stop) override {
-    return reports_.request_report(job, stop);
+  Task<const JobSpec*> request_report(uint64_t job, std::string flushed_sink, runtime::StopToken stop) override {
+    return reports_.request_report(job, std::move(flushed_sink), stop);
   }
   std::optional<connect::Status> source_status(std::string_view name) const override { return reports_.source_status(name); }
   JobHealth job_health(uint64_t job) const override { return health_of_job(failover_, job); }

@@ -108,6 +108,7 @@ void StatusTopic::apply(Offset offset, std::string_view key, std::optional<ByteV
   Workload& workload = entry->second;
   if (member.empty()) {
     workload.request = value ? offset.value() : -1;
+    workload.flushed_sink = as_text(value.value_or(ByteView()));
   } else if (value) {
     // An unreadable report counts as an empty one, which its member replaces.
     const ReportPtr report = std::make_shared<const JobReport>(decode_report(*value).value_or(JobReport()));

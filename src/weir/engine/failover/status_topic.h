@@ -30,6 +30,7 @@ class StatusTopic {
     std::map<std::string, ReportPtr, std::less<>> reports;  // by member
     ReportPtr last_running;                                 // the newest with `is_running`, even if it was replaced since
     int64_t request = -1;                                   // the offset of the last request for a report
+    std::string flushed_sink = {};                          // that this request names
   };
   using Workloads = std::map<std::string, Workload, std::less<>>;
   struct Record {

@@ -63,8 +63,11 @@ class DeploymentReads : public DeploymentStatus {
   // Keeps the job of an object open at this process, as after a read.
   virtual void keep_loaded(std::string_view /*name*/) {}
   // Makes another process store what the job has computed, and publish a report that reflects all changes that the upstream views
-  // had at the time of the call. Returns the job's spec, or null if there is no report after a few seconds.
-  virtual Task<const JobSpec*> request_report(uint64_t /*job*/, runtime::StopToken /*stop*/) { co_return nullptr; }
+  // had at the time of the call. Returns the job's spec, or null if there is no report after a few seconds. It also
+  // commits the waiting rows of `flushed_sink`, unless that is empty.
+  virtual Task<const JobSpec*> request_report(uint64_t /*job*/, std::string /*flushed_sink*/, runtime::StopToken /*stop*/) {
+    co_return nullptr;
+  }
 };
 
 using CurrentReads = Current<DeploymentReads>;

@@ -129,7 +129,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
       const bool is_replacing = entry->previous.has_value();
       if (const JobHealth health = deployment->job_health(id); health.state == JobHealth::State::kUnassigned)
         co_return fail(SqlState::kObjectNotInPrerequisiteState, "a view cannot become up to date, because " + health.problem);
-      const JobSpec* const spec = co_await deployment->request_report(id, control->token());
+      const JobSpec* const spec = co_await deployment->request_report(id, "", control->token());
       const ObjectReport* const report = spec != nullptr ? deployment->published(id, name) : nullptr;
       if (report != nullptr && (report->is_stopped || !report->is_open)) co_return false;
       if (report != nullptr && failures->has_lasted(report->status, executor.now())) co_return false;
