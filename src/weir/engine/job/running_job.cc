@@ -149,6 +149,8 @@ void RunningJob::follow_recoveries() {
 
 // No output or reader gets the rows that were replaced before the job was built, or while a permission was missing.
 void RunningJob::omit_superseded_records() {
+  // An alert replays its input in the order of time, in which a row would be missing until its last version.
+  if (context_.options.authorizer == nullptr && std::ranges::any_of(spec_.dataflows, &DataflowDefinition::is_alert)) return;
   for (const std::string& topic : current_row_topics(spec_.dataflows)) {
     const auto built = std::ranges::find(spec_.history.table_ends, topic, &TopicOffsets::topic);
     if (spec_.was_unauthorized) {

@@ -63,6 +63,8 @@ class SourceFeed {
   runtime::Task<Result<std::vector<PassedGap>>> pass_gaps(std::optional<ResumePosition> from, client::Patience patience);
   // Finds the records that omit_superseded_records() means. Call it directly before start().
   runtime::Task<void> find_omitted_records(runtime::StopToken stop);
+  // Whether it may have omitted change events whose successors it has yet to take. No cut is then the state of a commit.
+  bool lacks_omitted_changes() const;
   void start();
 
   struct Input {

@@ -3,6 +3,7 @@
 #include <ranges>
 #include <utility>
 
+#include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/superseded_scan.h"
 
@@ -24,6 +25,16 @@ void SourceFeed::omit_superseded_records(const std::string& name, const TableEnd
   for (const std::unique_ptr<Topic>& topic : topics_) {
     if (topic->scan.topic == name && std::ranges::all_of(topic->sources, is_table)) topic->table_ends = ends;
   }
+}
+
+bool SourceFeed::lacks_omitted_changes() const {
+  return std::ranges::any_of(topics_, [&](const std::unique_ptr<Topic>& topic) {
+    if (!topic->table_ends || !may_read_change_events(sources_[topic->sources.front()])) return false;
+    if (!topic->table_ends->offsets) return !topic->reached_at;
+    LogPositions taken;
+    for (const auto& [partition, state] : topic->partitions) taken[partition] = state.taken;
+    return !topic->reached_at && !has_passed(taken, *topic->table_ends->offsets);
+  });
 }
 
 Task<void> SourceFeed::find_omitted_records(runtime::StopToken stop) {

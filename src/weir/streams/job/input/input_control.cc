@@ -161,7 +161,7 @@ bool InputControl::must_hold() const {
 bool InputControl::needs_epoch() const {
   if (is_planned_ || std::ranges::any_of(inputs_.repairs, &DeleteRepair::needs_epoch)) return true;
   // An empty epoch releases the held ones, or tells downstream jobs that a barrier has been passed.
-  if (is_held_) return !must_hold();
+  if (is_held_) return !must_hold() && !context_.feed.lacks_omitted_changes();
   for (size_t input = 0; !listeners_.empty() && input < inputs_.size(); ++input) {
     if (inputs_.complete_before(input) != inputs_.published[input].complete_before) return true;
   }
@@ -186,13 +186,14 @@ bool InputControl::end_input() {
   if (!is_running_) return false;
   update();
   for (DeleteRepair& repair : inputs_.repairs) repair.retract_some();
-  is_held_ = must_hold();
+  lacks_omitted_changes_ = !inputs_.is_query && context_.feed.lacks_omitted_changes();
+  is_held_ = must_hold() || lacks_omitted_changes_;
   return is_held_ && context_.planted != PlantedBug::kPublishHeldEpochs;
 }
 
 void InputControl::on_published(uint64_t epoch, bool has_records) {
   if (!is_running_) return;
-  WEIR_ASSERT(is_held_ == must_hold(), epoch, is_held_);
+  WEIR_ASSERT(is_held_ == (must_hold() || lacks_omitted_changes_), epoch, is_held_);
   WEIR_ASSERT(epoch > published_epoch_, epoch, published_epoch_);
   is_planned_ = false;
   agreement_.on_published();

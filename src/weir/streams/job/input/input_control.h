@@ -5,7 +5,7 @@
 //    an epoch, it stays until step 4.
 // 2. update() limits each topic to the least of its cut and what its lookups allow (lookup_barriers.h), or pauses it for a repair
 //    (delete_repair.h). The job takes records, and repeats this step.
-// 3. end_input() holds the epoch if a tracker is not at its cut, or if the views or a repair require it.
+// 3. end_input() holds the epoch if a tracker is not at its cut, or if the views, a repair or omitted records require it.
 // 4. on_published() stores whether the epoch was held. If it was not, downstream jobs get its progress.
 //
 // Owner: the job. Call close() before destruction.
@@ -77,6 +77,7 @@ class InputControl {
   bool is_forwarding_request_ = false;  // the previous versions of replaced views can form a cycle
   bool is_planned_ = false;             // the next epoch has input that it must not pass
   bool is_held_ = false;
+  bool lacks_omitted_changes_ = false;  // at the last end_input()
   std::optional<MonoTime> held_since_;
   bool has_been_current_ = false;
   uint64_t published_epoch_ = 0;
