@@ -129,6 +129,14 @@ class SinkEdits(NodeTest):
             self.node.command("sql", "load", file)
         self.node.query("DROP SINK out FORCE", "DROP ALERT seen FORCE", "DROP TABLE events")
 
+    def test_a_dropped_column_discards_no_backlog(self):
+        self.target.respond = lambda _: (503, {})
+        self.node.query("ALTER TABLE events ADD m int", self.sink())
+        self.insert(1)
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
+        with self.assertRaisesRegex(Failure, "has yet to accept"):
+            self.node.query("ALTER TABLE events DROP m CASCADE")
+
     def test_a_dropped_table_loses_no_unread_row(self):
         self.target.respond = lambda _: (503, {})
         self.node.query(self.sink())

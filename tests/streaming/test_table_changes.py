@@ -364,6 +364,14 @@ class TableChangesTest(NodeTest):
         self.assert_rejected({"CREATE OR REPLACE TABLE t (id int) WITH (topic = 'other')": "55000"})
         self.assertEqual(self.rows(), ["2"])
 
+    def test_a_load_deletes_no_generated_topic(self):
+        self.load("CREATE TABLE t (id int)")
+        self.node.query("TRUNCATE t", "INSERT INTO t VALUES (1)")
+        self.assertRaisesRegex(Failure, "would be deleted", self.load, "CREATE VIEW one AS SELECT 1", "--dry-run")
+        (self.node.work / "shop.sql").write_text("CREATE VIEW one AS SELECT 1")
+        self.assertRaisesRegex(Failure, "would be deleted", self.node.command, "sql", "load", self.node.work / "shop.sql")
+        self.assertEqual(self.rows(), ["1"])
+
     def test_a_table_adopts_no_dropped_sink(self):
         self.node.query("CREATE TABLE u (id int)", "INSERT INTO u VALUES (1)", "CREATE SINK t FROM u")
         self.eventually(lambda: len(self.node.sink_records("t")), 1)

@@ -276,7 +276,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   if (plan->next.file.objects.empty() && store_.objects().file.is_empty()) co_return std::move(text.results);
 
   if (topic.drain != nullptr && !options.dry_run && !options.accepts) {
-    *topic.drain = plan_drain(store_.objects(), *plan, edit, text.prepared);
+    *topic.drain = plan_drain(store_.objects(), *plan, edit, text.with_implicit);
     if (topic.drain->is_needed()) co_return std::move(text.results);
   }
   estimate_affected_rows(*deployment_, plan->changes);

@@ -34,7 +34,7 @@ class TableRedefiner {
       if (!parsed || !*parsed) break;
       if (!one.is_skipped) WEIR_CO_CHECK(co_await follow(&one, &**parsed));
     }
-    if (is_unit()) leave_removed_tables();
+    if (is_unit()) WEIR_CO_CHECK(co_await leave_removed_tables());
     co_await note_topic_ids();
     co_await note_dropped_ends();
     choice_.sql = edits_.apply(original);
@@ -81,11 +81,31 @@ class TableRedefiner {
     tables_[name].reset();
   }
 
-  void leave_removed_tables() {
+  Task<Result<void>> leave_removed_tables() {
+    std::vector<sql::ObjectPtr> removed;
     for (const auto& [name, old] : text_.deployment.objects().catalog.all()) {
-      if (old->table == nullptr) continue;
-      if (const sql::ObjectPtr now = text_.after.find(name); now == nullptr || now->table == nullptr) leave(name, false);
+      const sql::ObjectPtr now = text_.after.find(name);
+      if (old->table != nullptr && (now == nullptr || now->table == nullptr) && current(name)) removed.push_back(old);
     }
+    for (const sql::ObjectPtr& table : removed) {
+      WEIR_CO_TRY(const bool deletes_rows, co_await has_temporary_rows(table->topic));
+      if (deletes_rows && !text_.options.accepts) {
+        co_return fail(query_error(
+            SqlState::kObjectNotInPrerequisiteState,
+            fmt::format("the file lacks table \"{}\", whose rows would be deleted with their generated topic", table->name),
+            "Add the table to the file, run DROP TABLE first, or load with --yes."));
+      }
+      leave(table->name, false);
+    }
+    co_return Result<void>();
+  }
+
+  // Whether the topic has records, and is deleted once no object uses it.
+  Task<Result<bool>> has_temporary_rows(std::string topic) {
+    const TableTopic* const created = find_table_topic(choice_.topics, {topic});
+    if (created == nullptr || !created->is_generated) co_return false;
+    WEIR_CO_TRY(const TopicExtent extent, co_await read_topic_extent(&context_, topic));
+    co_return extent.has_records();
   }
 
   // A table can be dropped even if its brokers do not answer. Notes without an ID apply to any topic of their name.
@@ -158,16 +178,13 @@ class TableRedefiner {
   }
 
   Task<Result<void>> check_other_topic(const sql::Object* table, std::string old_topic) {
-    const TableTopic* const created = find_table_topic(choice_.topics, {old_topic});
     std::string harm;
     if (TopicNotes(choice_.topics, table->topic).find(Fact::kTruncated) != nullptr) {
       WEIR_CO_TRY(const TopicExtent wanted, co_await read_topic_extent(&context_, table->topic));
       if (wanted.has_records()) harm = "it would get the rows that TRUNCATE or ALTER TABLE has left there";
     }
-    if (created != nullptr && created->is_generated) {
-      WEIR_CO_TRY(const TopicExtent current, co_await read_topic_extent(&context_, old_topic));
-      if (current.has_records()) harm = "its current rows would be deleted with their generated topic";
-    }
+    WEIR_CO_TRY(const bool deletes_rows, co_await has_temporary_rows(std::move(old_topic)));
+    if (deletes_rows) harm = "its current rows would be deleted with their generated topic";
     if (harm.empty()) co_return Result<void>();
     co_return fail(
         query_error(SqlState::kObjectNotInPrerequisiteState,

@@ -42,7 +42,7 @@ Task<Result<std::vector<StatementResult>>> copy_and_switch(TableRebuild* engine,
   WEIR_CO_CHECK(co_await copy_denials(context, std::move(denied), topic.generated));
   WEIR_CO_CHECK(co_await create_rewritten_topic(context, topic.rewrite));
   WEIR_CO_CHECK(co_await copy_table_rows(context, &engine->queries, &*topic.rewrite->altered, &options));
-  co_return co_await engine->ddl.execute(std::move(sql), options, &request.caller, topic);
+  co_return co_await execute_after_drain(*engine, std::move(sql), options, &request.caller, topic);
 }
 
 Task<void> delete_unused_copy(EngineContext* context, std::string topic) {
@@ -79,7 +79,7 @@ Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, st
                                                          ExecuteOptions options) {
   TableRewrite rewrite;
   TopicSwitch topic{.generated = generate_topic_name(engine.context.env, table), .rewrite = &rewrite};
-  auto results = co_await engine.ddl.execute(sql, options, &options.request->caller, topic);
+  auto results = co_await execute_after_drain(engine, sql, options, &options.request->caller, topic);
   if (!results || !rewrite.altered) co_return results;
   topic.replaced = rewrite.altered->alteration->before;
   WEIR_CO_CHECK(check_no_sink_writes(*topic.replaced, engine.store.objects().catalog));
