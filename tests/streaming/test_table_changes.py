@@ -363,6 +363,13 @@ class TableChangesTest(NodeTest):
         self.node.query("INSERT INTO t VALUES (2)")
         self.assert_rejected({"CREATE OR REPLACE TABLE t (id int) WITH (topic = 'other')": "55000"})
         self.assertEqual(self.rows(), ["2"])
+        self.node.query("DROP TABLE t")
+        self.assert_rejected({"CREATE TABLE t (id int) WITH (topic = 't')": "55000"})
+
+    def test_an_omitted_topic_moves_no_table(self):
+        self.node.query("CREATE TABLE t (id int) WITH (topic = 'other')", "INSERT INTO t VALUES (1)")
+        self.assert_rejected({"CREATE OR REPLACE TABLE t (id int, more int)": "55000"})
+        self.assertEqual(self.rows(), ["1"])
 
     def test_a_load_deletes_no_generated_topic(self):
         self.load("CREATE TABLE t (id int)")
@@ -397,6 +404,7 @@ class TableChangesTest(NodeTest):
             "u": ["TRUNCATE u"],
             "v": ["INSERT INTO v VALUES (1)", "DROP TABLE v", "CREATE TABLE public.v (id int)"],
             "w": ["INSERT INTO w VALUES (1)", "DROP TABLE w", "CREATE TABLE w (id int PRIMARY KEY)"],
+            "x": ["ALTER TABLE x RENAME TO former", "CREATE TABLE x (id int)", "DROP TABLE former"],
         }
         for name, move in moves.items():
             self.node.query(f"CREATE TABLE {name} (id int)", *move)

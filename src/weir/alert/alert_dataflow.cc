@@ -291,10 +291,17 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   const TimestampUs unprocessed = std::min(rows_.first_deferred_tick().value_or(at.now), cut_rows_.next_tick().value_or(at.now));
   outbox_.on_progress({until_, clock_.is_idle() ? std::max(until_, unprocessed - kTickUs) : until_, at.now});
   inheritance_.expire(until_);
+  update_catch_up(at);
   outbox_.mark_stored();
   last_epoch_at_ = at.now;
   is_finishing_epoch_ = false;
   return Step::kDone;
+}
+
+void AlertDataflow::update_catch_up(const Frontier& at) {
+  if (tick_ == streams::kNoTime || !catch_up_.awaits_tables(until_) || !loads_.have_caught_up(at) || !cut_rows_.is_empty())
+    return;
+  catch_up_.on_tables_read(std::max(until_, rows_.last_keyed_tick().value_or(until_)));
 }
 
 void AlertDataflow::begin_epoch(const Frontier& at) {
@@ -321,7 +328,7 @@ void AlertDataflow::plan_ticks(const Frontier& at) {
     is_view_tick_live_ = done != streams::kNoTime;
     if (view_tick_ && is_view_tick_live_ && !rows_.next()) existing_.on_tick_without_records(*view_tick_, at);
     // In a replay, only the rows that still exist at its end fire.
-    timers_from_ = tracker_.stores_rows() ? inheritance_.replay_end() : streams::kNoTime;
+    timers_from_ = tracker_.stores_rows() ? quiet_until() : streams::kNoTime;
     if (loads_.follows_wall_clock()) timers_from_ = std::max(timers_from_, until_);
   } else {
     until_ = std::max(at.now, done + 1);

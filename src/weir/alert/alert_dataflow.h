@@ -17,6 +17,7 @@
 // - now() is the time of the tick, so a replay finds the same rows.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <list>
 #include <optional>
@@ -24,6 +25,7 @@
 #include <vector>
 
 #include "weir/alert/alert_clock.h"
+#include "weir/alert/catch_up.h"
 #include "weir/alert/cut_rows.h"
 #include "weir/alert/definition.h"
 #include "weir/alert/delivery/notifier.h"
@@ -57,6 +59,9 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   // while the predecessor's job is stopped. The pending messages appear in outbox() immediately, so do not add this alert to a
   // Dispatcher until the predecessor has been removed permanently.
   void inherit(const AlertDataflow& predecessor);
+
+  // The job omits the rows of tables that were replaced before `time`. Must be called before the first epoch.
+  void omit_replaced_rows(TimestampUs time) { catch_up_.begin(time); }
 
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
   std::vector<Firing> firings(size_t limit, const FiringFilter& filter = {}) const { return firings_.newest(limit, filter); }
@@ -147,6 +152,9 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
   bool follows_wall_clock() const { return !has_event_time_ || loads_.follows_wall_clock(); }
+  // The last tick whose changes are neither notified nor listed: that of an edit's replay, or of catching up.
+  TimestampUs quiet_until() const { return std::max(inheritance_.replay_end(), catch_up_.end()); }
+  void update_catch_up(const streams::Frontier& at);
   void set_input_times(TimestampUs now);
   std::vector<streams::Table*> list_own_tables();
   void hold_epoch(const streams::Frontier& at);
@@ -194,6 +202,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   TableLoads loads_{definition_, inputs_, metadata_};
   ExistingRows existing_{definition_, metadata_};
   Inheritance inheritance_;
+  CatchUp catch_up_;
   EvidenceStore evidence_;
   FiringStore firings_;
   Outbox outbox_;

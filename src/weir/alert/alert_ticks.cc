@@ -156,7 +156,7 @@ void AlertDataflow::apply_key_changes(const Frontier& at) {
   const uint64_t bytes_max = firings_.written_bytes() + kStepFiringBytesMax;
   for (size_t i = 0; i < kTransitionsMax && tracker_.has_changes() && firings_.written_bytes() < bytes_max; ++i) {
     const KeyTracker::ChangedKey changed = tracker_.apply_next_change(tick_, inheritance_.generation(), history_of);
-    if (!is_replay) notifier_.on_changed(changed, moment(at));
+    if (tick_ > quiet_until()) notifier_.on_changed(changed, moment(at));
     if (tracker_.stores_rows() && !notifier_.is_observed()) periods_.on_changed(changed.key, changed.row, tick_, is_replay);
     apply_transitions(at);
     // A firing whose silence has ended has a record while it is still behind others in the queue.

@@ -31,8 +31,9 @@ void AlertDataflow::apply_transition(const KeyTracker::Transition& transition, c
   const std::string_view missed = transition.action == KeyAction::kFire ? missed_reason(*record, at.now) : std::string_view();
   if (!missed.empty()) tracker_.end_cooldown(transition.key, firing.due, firing.due);
   // A replay adds no history; the inherited history covers that period.
-  const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.stores_rows());
-  if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
+  const bool is_replayed_event = !missed.empty() && !tracker_.stores_rows() && tick_ <= inheritance_.replay_end();
+  if (is_replayed_event || (transition.action == KeyAction::kCancel && tick_ <= quiet_until()))
+    return firings_.erase_waiting(key);
 
   if (stage_ != Stage::kTimerUpdate) firing.updated_at = moment(at).now;
   if (transition.action == KeyAction::kCancel) {
@@ -43,7 +44,7 @@ void AlertDataflow::apply_transition(const KeyTracker::Transition& transition, c
       firing.evidence = evidence_.find(transition.key, transition.row.empty() ? record->row : transition.row, tick_);
     firing.topics = evidence_.topics();
     // Without a delay, a key that waits for the end of its cooldown is firing already.
-    const bool is_immediate = definition_.delay_us == 0 && tracker_.stores_rows() && tick_ > inheritance_.replay_end();
+    const bool is_immediate = definition_.delay_us == 0 && tracker_.stores_rows() && tick_ > quiet_until();
     if ((transition.action == KeyAction::kFire || is_immediate) && !notifier_.is_observed())
       periods_.on_firing(transition.key, *record);
   }

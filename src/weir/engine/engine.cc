@@ -108,7 +108,7 @@ Task<Result<std::vector<StatementResult>>> Engine::State::execute_ddl(std::strin
   if (!options.skips_known_version) options.new_alerts = &alerts;
   const RequestPtr waiting = options.dry_run || options.skips_known_version ? nullptr : options.request;
   Replacements earlier = shared_replacements(store.objects(), *caller);
-  const TableRebuild parts{context, store, privileges, deployment, queries, ddl};
+  const DdlServices parts{context, store, privileges, deployment, queries, ddl};
   auto results = co_await execute_after_drain(parts, std::move(sql), std::move(options), caller);
   if (results && waiting != nullptr)
     WEIR_CO_CHECK(
@@ -185,8 +185,8 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     WEIR_CO_TRY(const StatementResult result, co_await std::move(running));
     co_return std::vector(1, result);
   }
-  const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->deployment,
-                           state_->queries, state_->ddl,   options.accepts};
+  const DdlServices parts{state_->context, state_->store, state_->privileges, state_->deployment,
+                          state_->queries, state_->ddl,   options.accepts};
   if (std::ranges::any_of(queries.statements, rebuilds_table)) co_return co_await rebuild_table(parts, queries);
   options.request = queries.request;
   options.uses_session_names = true;

@@ -424,6 +424,8 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
   const auto state = std::make_unique<BacktestState>(*dataflow, statement, true, *control);
   state->alert.observe(count);
   state->alert.miss_old_firings();
+  const Names tables = current_row_topics({dataflow, 1});
+  if (!tables.empty()) state->alert.omit_replaced_rows(statement.now);  // as the alert's job will
   const client::Patience patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
   WEIR_CO_TRY(const bool has_input, co_await inspect_start_sources(&context_.cluster, state.get(), patience));
   for (const streams::ViewLayout& view : dataflow->views)
@@ -432,13 +434,13 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
   if (has_input) {
     const sql::SelectRows select = select_all(dataflow->name, statement.columns);
     QueryRun query(context_.env, select, *control, {});
-    if (context_.options.authorizer != nullptr)  // as the alert's job will
-      query.set_current_row_topics({std::from_range, current_row_topics({dataflow, 1})});
+    query.set_current_row_topics({std::from_range, tables});
     WEIR_CO_CHECK(co_await read_backtest_cuts(&context_.cluster, state.get(), dataflow->plan(), patience));
     WEIR_CO_CHECK(co_await replay_backtest_records(&context_, &query, state.get()));
   }
-  if (state->alert.table_loads().follows_wall_clock()) {
-    streams::Frontier at = state->next_epoch(statement.now);
+  const bool follows_wall_clock = state->alert.table_loads().follows_wall_clock();
+  if (follows_wall_clock || (!tables.empty() && state->clock.has_records())) {
+    streams::Frontier at = state->next_epoch(follows_wall_clock ? statement.now : alert::tick_of(state->clock.newest()));
     at.inputs.resize(state->alert.inputs().size());  // they have all been read
     state->add({.at = std::move(at), .has_backtest_time = true});
   }

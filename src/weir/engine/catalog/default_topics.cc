@@ -9,6 +9,7 @@
 #include "weir/base/topic_name.h"
 #include "weir/client/admin.h"
 #include "weir/engine/catalog/acl_set.h"
+#include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
@@ -88,8 +89,7 @@ void note_former_outputs(const Objects& before, Objects& next) {
     const sql::ObjectPtr now = next.catalog.find(name);
     for (const auto topic : {&sql::Object::topic, &sql::Object::dead_letter_topic, &sql::Object::late_topic}) {
       const std::string& written = (*old).*topic;
-      const bool is_output = topic != &sql::Object::topic || old->kind == sql::ObjectKind::kSink ||
-                             old->source_connector != nullptr || !old->parent.empty();
+      const bool is_output = topic != &sql::Object::topic || writes_to_its_topic(*old);
       if (is_output && !written.empty() && (now == nullptr || (*now).*topic != written))
         TopicNotes(next.file.table_topics, written).set(TableTopic::Fact::kFormerOutput);
     }

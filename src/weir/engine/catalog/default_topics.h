@@ -29,7 +29,7 @@ class DefaultTopics {
     std::string sql;                                // with the option `topic` where the default does not apply
     std::vector<TableTopic> topics = {};            // ObjectsFile::table_topics after the text
     std::set<std::string> unnamed = {};             // the tables for which the user has named no topic
-    std::set<std::string> abandoned = {};           // the topics of dropped tables whose successors get another one
+    std::set<std::string> abandoned = {};           // the topics of dropped tables whose successors have another one
     std::map<std::string, Warnings> notices = {};   // by table
     std::map<std::string, Warnings> warnings = {};  // by table
   };

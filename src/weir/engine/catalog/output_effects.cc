@@ -39,6 +39,10 @@ std::set<std::string> receivers_of(const DataflowDefinition& output) {
 
 }  // namespace
 
+bool writes_to_its_topic(const sql::Object& object) {
+  return object.kind == sql::ObjectKind::kSink || object.source_connector != nullptr || !object.parent.empty();
+}
+
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
   // Another URL may still lead to the same table.
   return target_name_of(old) == target_name_of(next);
@@ -46,9 +50,12 @@ bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& ne
 
 bool may_have_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
   if (has_same_target(old, next)) return true;
-  return old.connector() != nullptr && next.connector() != nullptr &&
-         old.connector()->options.connector.value == next.connector()->options.connector.value &&
-         target_stem(old) == target_stem(next);
+  return old.connector() != nullptr && !has_other_connector(old, next) && target_stem(old) == target_stem(next);
+}
+
+bool has_other_connector(const DataflowDefinition& old, const DataflowDefinition& next) {
+  if (old.connector() == nullptr) return false;
+  return next.connector() == nullptr || old.connector()->options.connector.value != next.connector()->options.connector.value;
 }
 
 bool has_other_location(const DataflowDefinition& old, const DataflowDefinition& next) {

@@ -70,22 +70,12 @@ Task<Result<void>> make_read_only(EngineContext* context, std::string topic) {
   co_return Result<void>();
 }
 
-Task<Result<void>> close_unused_topics(EngineContext* context, const Objects* objects, std::set<std::string> topics) {
-  if (topics.empty()) co_return Result<void>();
-  for (const auto& [name, object] : objects->catalog.all()) {
-    if (object->kind != sql::ObjectKind::kSource || object->source_connector != nullptr) topics.erase(object->topic);
-  }
-  for (const std::string& topic : topics) {
-    WEIR_CO_TRY(const TopicAccess access, co_await read_topic_access(context, topic));
-    if (access == TopicAccess::kWritable) WEIR_CO_CHECK(co_await make_read_only(context, topic));
-  }
-  co_return Result<void>();
-}
-
 Task<void> make_writable(EngineContext* context, std::string topic) {
   const Result<void> reset =
       co_await set_read_only_option(&context->cluster, topic, std::nullopt, context->patience(kReadOnlyChangeTimeMax));
-  if (!reset) context->env.log.warning("topic \"{}\" may remain read-only: {}", topic, reset.error().describe());
+  if (!reset)
+    context->env.log.warning("topic \"{}\" may remain read-only, until you reset its option weir.read.only: {}", topic,
+                             reset.error().describe());
 }
 
 }  // namespace weir::engine

@@ -1,10 +1,8 @@
 // Makes the topic from which a table moves reject records, because they would reach no table.
 #pragma once
 
-#include <set>
 #include <string>
 
-#include "weir/engine/catalog/objects.h"
 #include "weir/engine/context.h"
 
 namespace weir::engine {
@@ -18,9 +16,7 @@ enum class TopicAccess : uint8_t {
 Task<Result<TopicAccess>> read_topic_access(EngineContext* context, std::string topic);
 // Returns when every leader rejects records, and has committed those that it has. After an error, the option may be set.
 Task<Result<void>> make_read_only(EngineContext* context, std::string topic);
-// Makes those of `topics` read-only that no object uses, if their brokers can.
-Task<Result<void>> close_unused_topics(EngineContext* context, const Objects* objects, std::set<std::string> topics);
-// A failure is only logged. The error of a rejected write names the command that has the same effect.
+// A failure is only logged.
 Task<void> make_writable(EngineContext* context, std::string topic);
 
 }  // namespace weir::engine

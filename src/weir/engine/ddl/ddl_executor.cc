@@ -11,7 +11,6 @@
 #include "weir/engine/access/acl_upkeep.h"
 #include "weir/engine/access/inlined_definitions.h"
 #include "weir/engine/catalog/object_identity.h"
-#include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
@@ -318,7 +317,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   co_await record_first_offsets(&context_, &*plan);
   WEIR_CO_CHECK(co_await offset_groups_.prepare_change(&*plan));
   WEIR_ASSERT(!topic.awaits_copy() && !options.dry_run);
-  WEIR_CO_CHECK(co_await close_unused_topics(&context_, &plan->next, std::move(chosen.abandoned)));
+  topic.abandoned = std::move(chosen.abandoned);
   WEIR_CO_CHECK(co_await store_change(&change, std::move(acls), &topic));
   co_return std::move(text.results);
 }

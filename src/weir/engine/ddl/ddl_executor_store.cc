@@ -2,13 +2,12 @@
 #include <utility>
 
 #include "weir/engine/access/acl_upkeep.h"
-#include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/ddl/ddl_executor.h"
 
 namespace weir::engine {
 
 Task<Result<void>> DdlExecutor::store_change(const DdlChange* change, AclChanges acls, TopicSwitch* topic) {
-  Result<void> stored = co_await topic->close_old_topic(&context_);
+  Result<void> stored = co_await topic->close_old_topics(&context_, &change->plan.next.catalog);
   if (stored) stored = co_await remove_acls(&context_, acls.revoked);
   const bool is_attempted = stored.has_value();
   if (is_attempted) {
@@ -23,11 +22,10 @@ Task<Result<void>> DdlExecutor::store_change(const DdlChange* change, AclChanges
   // In doubt, the topic and the schema stay closed.
   const bool is_refused = !is_attempted || stored.error().code() == ErrorCode::kConcurrentTransactions;
   if (is_refused) (void)co_await add_acls(&context_, std::move(acls.revoked));
-  if (!topic->has_closed_topic) co_return stored;
+  if (topic->closed.empty()) co_return stored;
   Result<void> current;
   if (!is_refused) current = co_await deployment_->require_current(context_.stop.token());
-  const sql::ObjectPtr table = store_.objects().catalog.find(topic->replaced->name);
-  if (current && table != nullptr && table->topic == topic->replaced->topic) co_await make_writable(&context_, table->topic);
+  if (current) co_await topic->reopen_topics(&context_, &store_.objects().catalog);
   co_return stored;
 }
 

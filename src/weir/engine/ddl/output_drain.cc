@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/connector/connector_sinks.h"
 #include "weir/engine/context.h"
@@ -41,7 +42,7 @@ Drain drain_of_sink(const connect::Status& sink, const DrainGoal& goal) {
 // The messages of an alert outlive a rebuild, so unless it is dropped, it only has to evaluate its rows.
 Drain drain_of(const DeploymentStatus& deployment, const std::string& name, const DrainGoal& goal) {
   const std::optional<ObjectReport> report = deployment.report(name);
-  if (!report) return goal.is_dropped ? Drain::kDone : Drain::kBlocked;
+  if (!report) return Drain::kBlocked;
   if (report->connector) return drain_of_sink(*report->connector, goal);
   const streams::JobStatus& status = report->status;
   if (goal.is_dropped) {
@@ -64,10 +65,16 @@ Task<void> update_report(CurrentReads deployment, std::string name, runtime::Sto
 Task<bool> has_delivered(EngineContext* context, CurrentReads deployment, std::string name, bool is_dropped,
                          runtime::StopToken stop) {
   runtime::Executor& executor = context->env.executor;
+  const MonoTime deadline = executor.now() + kDrainTimeMax;
   co_await update_report(deployment, name, stop);
+  // Its job may be moving to another node.
+  while (!deployment->report(name) && deployment->objects().dataflow(name) != nullptr && executor.now() < deadline) {
+    if (!co_await runtime::sleep_until(executor, executor.now() + kDrainCheck, stop)) co_return false;
+    co_await update_report(deployment, name, stop);
+  }
+  if (deployment->objects().dataflow(name) == nullptr) co_return true;  // another session has dropped it
   const connect::Status first = connector_status(*deployment, name).value_or(connect::Status());
   const DrainGoal goal{is_dropped, context->env.clock.wall_ms() * 1000, first.records + std::max<int64_t>(first.lag_records, 0)};
-  const MonoTime deadline = executor.now() + kDrainTimeMax;
   while (drain_of(*deployment, name, goal) == Drain::kRunning && executor.now() < deadline) {
     request_sink_flush(*deployment, name);
     const auto slept = co_await runtime::sleep_until(executor, executor.now() + kDrainCheck, stop);
@@ -113,6 +120,12 @@ OutputDrain plan_drain(const Objects& before, const ChangePlan& plan, const Edit
     const DataflowDefinition* const output = before.dataflow(name);
     if (output != nullptr && (output->is_alert() || output->connector() != nullptr)) drain.dropped.insert(name);
   }
+  for (const std::string& name : plan.new_dataflows) {
+    const DataflowDefinition* const old = before.dataflow(name);
+    const DataflowDefinition* const next = plan.next.dataflow(name);
+    if (old != nullptr && next != nullptr && !edit.dropped.contains(name) && has_other_connector(*old, *next))
+      drain.dropped.insert(name);
+  }
   for (const ObjectChange& change : plan.changes) {
     const sql::ObjectPtr old = before.catalog.find(change.name);
     const sql::ObjectPtr now = plan.next.catalog.find(change.name);
@@ -139,12 +152,12 @@ Task<Result<void>> drain_dropped_output(EngineContext* context, CurrentReads dep
   const bool is_drained = co_await has_delivered(context, deployment, name, true, stop);
   if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (is_drained) co_return Result<void>();
-  co_return fail(
-      query_error(SqlState::kObjectNotInPrerequisiteState,
-                  fmt::format("cannot drop {} \"{}\", because its receiver has yet to accept {}", is_sink ? "sink" : "alert",
-                              name, is_sink ? "rows" : "messages"),
-                  fmt::format("Try again later, or correct it with CREATE OR REPLACE. To discard them, run DROP {} {} FORCE.",
-                              is_sink ? "SINK" : "ALERT", sql::print_name(name))));
+  co_return fail(query_error(
+      SqlState::kObjectNotInPrerequisiteState,
+      fmt::format("cannot drop or replace {} \"{}\", because its receiver has yet to accept {}", is_sink ? "sink" : "alert", name,
+                  is_sink ? "rows" : "messages"),
+      fmt::format("Try again later, or correct its options with CREATE OR REPLACE. To discard them, run DROP {} {} FORCE.",
+                  is_sink ? "SINK" : "ALERT", sql::print_name(name))));
 }
 
 Task<Result<void>> drain_outputs(EngineContext* context, CurrentReads deployment, Privileges* privileges, AbandonedTopic topic,

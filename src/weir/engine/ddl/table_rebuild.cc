@@ -1,8 +1,6 @@
 #include "weir/engine/ddl/table_rebuild.h"
 
 #include <algorithm>
-#include <map>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +10,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/access/acl_upkeep.h"
-#include "weir/engine/ddl/output_drain.h"
+#include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
@@ -27,7 +25,7 @@ using StatementResults = std::vector<StatementResult>;
 
 constexpr Duration kRebuiltTopicTimeMax = 30s;
 
-Task<Result<StatementResults>> fill_and_create(TableRebuild* engine, const PreparedQueries* queries, std::string definition,
+Task<Result<StatementResults>> fill_and_create(DdlServices* engine, const PreparedQueries* queries, std::string definition,
                                                std::string generated_topic) {
   WEIR_CO_TRY(StatementResults written, co_await engine->queries.execute_all(queries, queries->request->stop.token()));
   const ExecuteOptions options{.request = queries->request};
@@ -38,7 +36,7 @@ Task<Result<StatementResults>> fill_and_create(TableRebuild* engine, const Prepa
   co_return written;
 }
 
-Task<Result<StatementResults>> create_table_as(TableRebuild* engine, PreparedQueries* queries) {
+Task<Result<StatementResults>> create_table_as(DdlServices* engine, PreparedQueries* queries) {
   auto& rows = std::get<sql::InsertRows>(queries->statements.front().what);
   if (queries->statements.front().is_skipped) {
     const std::string notice = fmt::format("relation \"{}\" already exists, skipping", rows.table->name);
@@ -80,7 +78,7 @@ Task<Result<StatementResults>> create_table_as(TableRebuild* engine, PreparedQue
 }
 
 // The views of an append-only table cannot retract rows, so they are rebuilt, as for any replaced table.
-Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const PreparedQueries* queries) {
+Task<Result<StatementResults>> truncate_table(DdlServices* engine, const PreparedQueries* queries) {
   // The caller's copy of the table may lack its definition.
   const std::string& name = std::get<sql::InsertRows>(queries->statements.front().what).table->name;
   const sql::ObjectPtr stored = engine->store.objects().catalog.find(name);
@@ -117,9 +115,7 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
 
 Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& catalog) {
   for (const auto& [name, other] : catalog.all()) {
-    if (other->topic != table.topic ||
-        (other->kind != sql::ObjectKind::kSink && other->source_connector == nullptr && other->parent.empty()))
-      continue;
+    if (other->topic != table.topic || !writes_to_its_topic(*other)) continue;
     return fail(query_error(
         SqlState::kDependentObjectsStillExist,
         fmt::format("cannot move table \"{}\" to a new topic, because a sink or a connector writes to its topic", table.name),
@@ -128,39 +124,12 @@ Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& 
   return {};
 }
 
-Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engine, std::string sql, ExecuteOptions options,
-                                                               const auth::Caller* caller, TopicSwitch topic) {
-  OutputDrain drain;
-  if (!options.skips_known_version) topic.drain = &drain;  // nothing runs before the startup file is loaded
-  Result<StatementResults> results = co_await engine.ddl.execute(sql, options, caller, topic);
-  if (!results || !drain.is_needed()) co_return results;
-  const runtime::StopToken stop = options.request->stop.token();
-  std::map<std::string, std::shared_ptr<const void>> locks;
-  for (const AbandonedTopic& one : drain.topics) {
-    const std::string& name = one.relation->topic;
-    if (!locks.contains(name)) {
-      WEIR_CO_TRY(locks[name], co_await engine.queries.writer().lock(name, stop));
-    }
-    WEIR_CO_TRY(const TopicExtent extent, co_await read_topic_extent(&engine.context, name));
-    if (!extent.exists()) continue;
-    if (topic.replaced != nullptr || one.is_dropped) {
-      WEIR_CO_TRY(topic.drained[name], co_await committed_extent(&engine.context, name, stop));
-    }
-    if (topic.replaced != nullptr || extent.has_records())
-      WEIR_CO_CHECK(co_await drain_outputs(&engine.context, engine.deployment, &engine.privileges, one, caller, stop));
-  }
-  for (const std::string& name : drain.dropped)
-    WEIR_CO_CHECK(co_await drain_dropped_output(&engine.context, engine.deployment, name, stop));
-  topic.drain = nullptr;
-  co_return co_await engine.ddl.execute(std::move(sql), std::move(options), caller, std::move(topic));
-}
-
 bool rebuilds_table(const sql::Prepared& prepared) {
   const auto* const rows = std::get_if<sql::InsertRows>(&prepared.what);
   return rows != nullptr && (rows->kind == sql::InsertRows::Kind::kCreate || rows->kind == sql::InsertRows::Kind::kTruncate);
 }
 
-Task<Result<StatementResults>> rebuild_table(TableRebuild engine, PreparedQueries queries) {
+Task<Result<StatementResults>> rebuild_table(DdlServices engine, PreparedQueries queries) {
   if (queries.statements.size() > 1) {
     const std::string& tag = std::ranges::find_if(queries.statements, rebuilds_table)->tag;
     co_return fail(SqlState::kFeatureNotSupported, fmt::format("cannot mix {} with other statements; send it separately", tag));

@@ -4,29 +4,15 @@
 
 #include <vector>
 
-#include "weir/engine/ddl/ddl_executor.h"
-#include "weir/engine/query/query_service.h"
+#include "weir/engine/ddl/drained_change.h"
 
 namespace weir::engine {
 
-struct TableRebuild {
-  EngineContext& context;
-  const ObjectStore& store;
-  Privileges& privileges;
-  CurrentReads deployment;
-  QueryService& queries;
-  DdlExecutor& ddl;
-  bool accepts = false;  // see ExecuteOptions
-};
-
-// Like DdlExecutor::execute(), but first drains the outputs that the change affects (output_drain.h).
-Task<Result<std::vector<StatementResult>>> execute_after_drain(TableRebuild engine, std::string sql, ExecuteOptions options,
-                                                               const auth::Caller* caller, TopicSwitch topic = {});
 // For a statement that moves the table to a new topic. Errors: 2BP01 if an object writes to its topic.
 Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& catalog);
 
 bool rebuilds_table(const sql::Prepared& prepared);
 // One of the statements of `queries` is of this kind. Errors: 0A000 if it is not the only one.
-Task<Result<std::vector<StatementResult>>> rebuild_table(TableRebuild engine, PreparedQueries queries);
+Task<Result<std::vector<StatementResult>>> rebuild_table(DdlServices engine, PreparedQueries queries);
 
 }  // namespace weir::engine

@@ -77,6 +77,10 @@ class TableRedefiner {
     notes.erase(Fact::kTopicId, "");
     if (is_replaceable) notes.set(Fact::kReplaceable, name);
     if (is_replaceable) dropped_.emplace(name, table->topic);
+    // The table was renamed, and producers mean its successor.
+    const sql::ObjectPtr successor = name == table->topic ? nullptr : text_.after.find(table->topic);
+    if (successor != nullptr && successor->table != nullptr && notes.find(Fact::kCreated) != nullptr)
+      choice_.abandoned.insert(table->topic);
     noted_topics_.insert(table->topic);
     tables_[name].reset();
   }
@@ -160,6 +164,7 @@ class TableRedefiner {
       if (!text_.switches_topic && !text_.options.accepts) WEIR_CO_CHECK(co_await check_other_topic(&object, old->topic));
       leave(object.name, false);
     }
+    if (!old && !text_.options.accepts) WEIR_CO_CHECK(co_await check_not_left(&object));
     Definition table{object.name,
                      sql::TableText(object.text),
                      {choice_.topics, object.topic},
@@ -183,6 +188,15 @@ class TableRedefiner {
       WEIR_CO_TRY(const TopicExtent wanted, co_await read_topic_extent(&context_, table->topic));
       if (wanted.has_records()) harm = "it would get the rows that TRUNCATE or ALTER TABLE has left there";
     }
+    if (choice_.unnamed.contains(table->name)) {
+      WEIR_CO_TRY(const TopicExtent current, co_await read_topic_extent(&context_, old_topic));
+      if (current.has_records()) {
+        co_return fail(query_error(
+            SqlState::kObjectNotInPrerequisiteState,
+            fmt::format("table \"{}\" would lose its rows, because the statement does not name their topic", table->name),
+            fmt::format("To keep them, add WITH (topic = '{}'). To move the table, name its new topic.", old_topic)));
+      }
+    }
     WEIR_CO_TRY(const bool deletes_rows, co_await has_temporary_rows(std::move(old_topic)));
     if (deletes_rows) harm = "its current rows would be deleted with their generated topic";
     if (harm.empty()) co_return Result<void>();
@@ -190,6 +204,21 @@ class TableRedefiner {
         query_error(SqlState::kObjectNotInPrerequisiteState,
                     fmt::format("cannot move table \"{}\" to topic \"{}\", because {}", table->name, table->topic, harm),
                     "Omit the option topic, or accept that with weir sql load --yes."));
+  }
+
+  // For a new table. The topic from which its predecessor has moved has outdated rows.
+  Task<Result<void>> check_not_left(const sql::Object* table) {
+    const TopicNotes notes(choice_.topics, table->topic);
+    if (notes.find(Fact::kTruncated) == nullptr || notes.find(Fact::kDefinition, table->name) == nullptr)
+      co_return Result<void>();
+    WEIR_CO_TRY(const TopicExtent extent, co_await read_topic_extent(&context_, table->topic));
+    const TableTopic* const id = notes.find(Fact::kTopicId);
+    if (!extent.has_records() || (id != nullptr && id->value != fmt::format("{}", extent.id))) co_return Result<void>();
+    co_return fail(
+        query_error(SqlState::kObjectNotInPrerequisiteState,
+                    fmt::format("topic \"{}\" has outdated rows of table \"{}\", which was truncated, altered or dropped since",
+                                table->topic, table->name),
+                    "Omit the option topic. To read those rows, create a source or a table with another name on the topic."));
   }
 
   // The statement now says what the notes about the table and its fields did.

@@ -31,7 +31,7 @@ Task<Result<void>> create_rewritten_topic(EngineContext* context, const TableRew
   co_return co_await create_topic(&context->cluster, std::move(topic), patience);
 }
 
-Task<Result<std::vector<StatementResult>>> copy_and_switch(TableRebuild* engine, std::string sql, ExecuteOptions options,
+Task<Result<std::vector<StatementResult>>> copy_and_switch(DdlServices* engine, std::string sql, ExecuteOptions options,
                                                            TopicSwitch topic) {
   EngineContext* const context = &engine->context;
   const Request& request = *options.request;
@@ -75,7 +75,7 @@ std::optional<std::string> table_to_rewrite(std::string_view sql, const sql::Cat
   return resolved ? altered_table_name(resolved->text) : std::nullopt;
 }
 
-Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, std::string table, std::string sql,
+Task<Result<std::vector<StatementResult>>> rewrite_table(DdlServices engine, std::string table, std::string sql,
                                                          ExecuteOptions options) {
   TableRewrite rewrite;
   TopicSwitch topic{.generated = generate_topic_name(engine.context.env, table), .rewrite = &rewrite};

@@ -14,7 +14,7 @@ namespace weir::engine {
 std::optional<std::string> table_to_rewrite(std::string_view sql, const sql::Catalog& catalog,
                                             const sql::SessionContext& session);
 // A dry run converts and checks all rows. Errors: 23505, 23502 and those of the conversion; 55006 after a concurrent write.
-Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, std::string table, std::string sql,
+Task<Result<std::vector<StatementResult>>> rewrite_table(DdlServices engine, std::string table, std::string sql,
                                                          ExecuteOptions options);
 
 // --- row_copier.cc ---

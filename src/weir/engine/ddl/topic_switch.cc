@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/read_only_topic.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/query_error.h"
@@ -29,6 +30,12 @@ Task<Result<void>> check_no_new_records(EngineContext* context, const TopicSwitc
                                "Stop its writers and end their transactions, then repeat the statement."));
   }
   co_return Result<void>();
+}
+
+bool is_written(const std::string& topic, const sql::Catalog& catalog) {
+  return std::ranges::any_of(catalog.all(), [&](const auto& entry) {
+    return entry.value->topic == topic && (entry.value->kind == sql::ObjectKind::kTable || writes_to_its_topic(*entry.value));
+  });
 }
 
 }  // namespace
@@ -72,23 +79,35 @@ std::map<std::string, TopicExtent> TopicSwitch::handled() const {
   return drained;
 }
 
-Task<Result<void>> TopicSwitch::close_old_topic(EngineContext* context) {
+Task<Result<void>> TopicSwitch::close_old_topics(EngineContext* context, const sql::Catalog* next) {
   // A statement that must fail anyway does not interrupt the producers.
   WEIR_CO_CHECK(co_await check_no_new_records(context, this));
-  if (replaced == nullptr) co_return Result<void>();
-  WEIR_CO_TRY(const TopicAccess access, co_await read_topic_access(context, replaced->topic));
-  if (access != TopicAccess::kUnknown) {
-    has_closed_topic = access == TopicAccess::kWritable;
-    const Result<void> closed = co_await make_read_only(context, replaced->topic);
-    if (!closed) co_return fail(closed.error().within(fmt::format("cannot make topic \"{}\" read-only", replaced->topic)));
+  std::set<std::string> topics = abandoned;
+  std::erase_if(topics, [&](const std::string& topic) { return is_written(topic, *next); });
+  if (replaced != nullptr) topics.insert(replaced->topic);
+  for (const std::string& topic : topics) {
+    WEIR_CO_TRY(const TopicAccess access, co_await read_topic_access(context, topic));
+    if (access == TopicAccess::kUnknown) continue;
+    if (access == TopicAccess::kWritable) closed.insert(topic);
+    const Result<void> done = co_await make_read_only(context, topic);
+    if (!done) co_return fail(done.error().within(fmt::format("cannot make topic \"{}\" read-only", topic)));
     WEIR_CO_CHECK(co_await check_no_new_records(context, this));
   }
   if (keeps_rows) rewrite->may_be_stored = true;
   co_return Result<void>();
 }
 
+Task<void> TopicSwitch::reopen_topics(EngineContext* context, const sql::Catalog* current) const {
+  const sql::ObjectPtr table = replaced == nullptr ? nullptr : current->find(replaced->name);
+  std::set<std::string> used = closed;
+  std::erase_if(used, [&](const std::string& topic) {
+    return abandoned.contains(topic) ? !is_written(topic, *current) : table == nullptr || table->topic != topic;
+  });
+  for (const std::string& topic : used) co_await make_writable(context, topic);
+}
+
 Task<void> TopicSwitch::report_late_records(EngineContext* context, Warnings* warnings) const {
-  if (replaced == nullptr || has_closed_topic || handled().empty()) co_return;
+  if (replaced == nullptr || closed.contains(replaced->topic) || handled().empty()) co_return;
   const std::vector<int64_t> ends = handled().at(replaced->topic).ends;
   const Result<TopicExtent> now = co_await read_topic_extent(context, replaced->topic);
   if (!now || !now->exists() || now->ends == ends) co_return;

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,9 +30,11 @@ struct TopicSwitch {
   Result<void> follow(const std::vector<sql::Prepared>& statements);
   bool awaits_copy() const { return keeps_rows && !rewrite->copied; }
   void add_notes(std::vector<TableTopic>& entries) const;
-  // Makes the topic of `replaced` read-only, if its brokers can. Errors: 55006 if a topic has records that were not copied or
-  // drained.
-  Task<Result<void>> close_old_topic(EngineContext* context);
+  // Makes the topic of `replaced` read-only, and the abandoned ones that no object of `next` uses, if their brokers can.
+  // Errors: 55006 if a topic has records that were not copied or drained.
+  Task<Result<void>> close_old_topics(EngineContext* context, const sql::Catalog* next);
+  // For a change that has failed, and has left the catalog `current`.
+  Task<void> reopen_topics(EngineContext* context, const sql::Catalog* current) const;
   // For a topic that has stayed writable.
   Task<void> report_late_records(EngineContext* context, Warnings* warnings) const;
   // By topic: the records that were copied or drained.
@@ -45,7 +48,8 @@ struct TopicSwitch {
   std::map<std::string, TopicExtent> drained = {};
   // If set, a change that needs a drain is not stored, and fills this in instead.
   OutputDrain* drain = nullptr;
-  bool has_closed_topic = false;  // close_old_topic() may have changed the option
+  std::set<std::string> abandoned = {};  // see DefaultTopics::Choice
+  std::set<std::string> closed = {};     // the topics whose option close_old_topics() may have changed
 };
 
 }  // namespace weir::engine

@@ -149,16 +149,24 @@ void RunningJob::follow_recoveries() {
 
 // No output or reader gets the rows that were replaced before the job was built, or while a permission was missing.
 void RunningJob::omit_superseded_records() {
-  // An alert replays its input in the order of time, in which a row would be missing until its last version.
-  if (context_.options.authorizer == nullptr && std::ranges::any_of(spec_.dataflows, &DataflowDefinition::is_alert)) return;
+  Names omitting;
   for (const std::string& topic : current_row_topics(spec_.dataflows)) {
     const auto built = std::ranges::find(spec_.history.table_ends, topic, &TopicOffsets::topic);
+    if (!spec_.was_unauthorized && built == spec_.history.table_ends.end()) continue;
+    omitting.insert(topic);
     if (spec_.was_unauthorized) {
       job_->omit_superseded_records(topic, {});
-    } else if (built != spec_.history.table_ends.end()) {
+    } else {
       const auto offsets = built->offsets | std::views::transform([](int64_t end) { return Offset(end); });
       job_->omit_superseded_records(topic, {built->id, streams::EndOffsets(std::from_range, offsets)});
     }
+  }
+  for (const DataflowDefinition& dataflow : spec_.dataflows) {
+    const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition);
+    const auto is_omitting = [&](const streams::SourceDefinition& source) { return omitting.contains(source.topic); };
+    if (alert == nullptr || std::ranges::none_of(dataflow.sources, is_omitting)) continue;
+    const int64_t omitted_before_us = spec_.was_unauthorized ? context_.env.clock.wall_ms() * 1000 : alert->built_us;
+    dataflow_named(alerts_, dataflow.name)->omit_replaced_rows(omitted_before_us);
   }
 }
 

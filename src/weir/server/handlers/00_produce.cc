@@ -173,8 +173,8 @@ Result<void> check_record_sizes(Services& services, const replication::Partition
 Error read_only_topic_error(const replication::Partition& partition) {
   const bool is_committed = partition.readable_end(replication::Isolation::kReadUncommitted) == partition.log_end_offset();
   return {is_committed ? ErrorCode::kPolicyViolation : ErrorCode::kNotEnoughReplicas,
-          fmt::format("topic \"{0}\" is read-only. If ALTER TABLE or TRUNCATE has moved its table, SHOW CREATE TABLE names the new topic; "
-                      "otherwise run: weir config set topic {0} --reset weir.read.only",
+          fmt::format("topic \"{}\" is read-only (weir.read.only). If it belonged to a table, write to the topic that "
+                      "SHOW CREATE TABLE names now",
                       partition.name().topic)};
 }
 
