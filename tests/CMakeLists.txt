@@ -153,20 +153,10 @@ function(weir_add_release version commit)
   weir_add_test(release_${version} full upgrade ${alone} FIXTURES_SETUP release_${version}
     COMMAND ${here}/support/provide-release ${commit} ${releases}/${version})
 endfunction()
-weir_add_release(0.2.0 fb91cb723f46)
-weir_add_release(0.3.0 a1ebaf20137e)
 weir_add_release(0.4.0 2557503381ba)
 weir_add_release(0.5.0 415e88dc3906)
-weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_failover
-  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.2.0 PROPERTIES FIXTURES_REQUIRED release_0.2.0)
-weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_planner
-  ENVIRONMENT WEIR_PREVIOUS_PLANNER=${releases}/0.3.0 PROPERTIES FIXTURES_REQUIRED release_0.3.0)
-weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_edits
-  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
-weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_holds
-  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
-weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_sinks
-  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 PROPERTIES FIXTURES_REQUIRED release_0.5.0)
+weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed
+  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 WEIR_OLDER=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED "release_0.5.0\\;release_0.4.0")
 weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 PROPERTIES FIXTURES_REQUIRED release_0.5.0
   COMMAND ${here}/cluster/run --no-skips --only rolling_upgrade)
 

@@ -211,7 +211,7 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
     return !source.checkpoint_topic.empty() || (!source.key.empty() && std::ranges::any_of(graph_.lookups(), is_looked_up));
   };
   const bool follows_cuts = is_view(input) ? std::ranges::any_of(inputs_, keeps_order) : keeps_order(inputs_[input]);
-  if (follows_cuts && (has_cuts_ || !cut_rows_.is_empty())) {
+  if (follows_cuts && !notifier_.is_observed()) {  // a backtest gives the rows the times of their cuts instead
     cut_rows_.add(input, rows);
   } else if (is_view(input)) {
     view_rows_.add(input, rows);

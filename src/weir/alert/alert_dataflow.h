@@ -108,7 +108,6 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
     rows_.visit(input, visit);
     cut_rows_.visit(input, visit);
   }
-  void enable_cuts() override { has_cuts_ = true; }
   void on_restored() override;
   std::vector<streams::Table*> result_tables() override;
   void publish_replicated(uint64_t epoch) override { firings_.mark_changed(); }
@@ -232,7 +231,6 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   TimestampUs last_epoch_at_ = 0;               // the wall clock time of the last epoch
   bool is_finishing_epoch_ = false;
   streams::AlertProgress progress_{.has_event_time = has_event_time_};
-  bool has_cuts_ = false;
   bool misses_when_observed_ = false;
 };
 

@@ -23,7 +23,6 @@ class CapturedAlert : public ::testing::Test {
       });
     }
     alert_->on_restored();
-    alert_->enable_cuts();
   }
 
   std::vector<std::string> run(const std::vector<ShopEvent>& events, TimestampUs watermark, bool is_held = false) {

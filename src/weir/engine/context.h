@@ -9,7 +9,7 @@
 #include "weir/connect/context.h"
 #include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
-#include "weir/engine/member_support.h"
+#include "weir/engine/oldest_release.h"
 #include "weir/engine/query_pool.h"
 #include "weir/engine/registry_client.h"
 #include "weir/runtime/worker_pool.h"
@@ -28,8 +28,13 @@ struct OwnerCheck {
 struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
   client::Patience patience(Duration time_max) const { return {Deadline::at(env.executor.now() + time_max), stop.token()}; }
-  MemberSupport member_support() const { return MemberSupport::of(options.membership, placed_state_level); }
-  SqlHold hold() const { return options.membership ? options.membership->hold : SqlHold::kNone; }
+  OldestRelease oldest_release() const {
+    return options.membership ? options.membership->oldest_release : oldest_placed.value_or(OldestRelease::kCurrent);
+  }
+  SqlHold hold() const {
+    if (oldest_release() == OldestRelease::kUnsupported) return SqlHold::kUnsupportedMember;
+    return options.membership ? options.membership->hold : SqlHold::kNone;
+  }
 
   runtime::Environment& env;
   client::Cluster& cluster;
@@ -42,7 +47,7 @@ struct EngineContext {
   ChangeNotifier notifier = {};
   RegistryClient schemas{*this};
   runtime::StopSource stop = {};
-  std::optional<uint64_t> placed_state_level = {};  // of the last placement that had members
+  std::optional<OldestRelease> oldest_placed = {};  // in the last placement that had members
   OwnerCheck owner_check = {};
 };
 

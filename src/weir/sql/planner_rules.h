@@ -81,21 +81,9 @@ struct PlannerRules {
   bool backdates_table_loads = version >= 7;  // alert/table_loads.h
   bool has_reader_views = version >= 7;       // binder/statement/reader_view.cc
   bool narrows_copies = version >= 7;         // of the views of other jobs; streams/view/needed_rows.h
+  bool has_tool_queries = version >= 7;       // the forms that ORMs and SQL editors send, such as date(x)
 
   bool lists_failing_since = version >= 8;  // weir.connectors has that column
-
-  // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
-  // release cannot load. No stored object depends on that rejection.
-  bool has_user_functions = version >= 6;     // also TRY_CAST and the SHA-2 functions
-  bool has_row_patterns = version >= 6;       // MATCH_RECOGNIZE
-  bool has_named_sink_keys = version >= 6;    // the option `key`
-  bool has_forced_drop = version >= 6;        // DROP ... FORCE
-  bool has_table_changes = version >= 6;      // added columns, indexes on tables, and ASC or DESC in an index
-  bool has_notify_existing = version >= 7;    // an option of alerts
-  bool has_schemas = version >= 7;            // the columns of schema.name are also qualified by the name alone
-  bool has_hold_view = version >= 7;          // weir.retention_holds
-  bool has_scalar_ordinality = version >= 7;  // WITH ORDINALITY after a function that returns one row
-  bool has_tool_queries = version >= 7;       // the forms that ORMs and SQL editors send, such as date(x)
 
   // Rules that only add a check: an earlier version accepts the statement, so that its stored objects still load.
   bool limits_planning = version >= 2;                // planning_budget.h, and the size of constants

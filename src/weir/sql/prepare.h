@@ -245,8 +245,7 @@ struct Prepared {
   bool depends_on_date_order = false;   // or on the order of day and month in text
   bool is_implicit =
       false;  // an effect of another statement, such as a table of a connector source; the client gets no result for it
-  std::string warning = {};     // about the object that it creates
-  bool has_new_syntax = false;  // a node of release 0.4.0 could not read what it stores
+  std::string warning = {};  // about the object that it creates
   std::string notice = {};
 };
 

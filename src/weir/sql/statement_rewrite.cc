@@ -383,19 +383,6 @@ bool has_positional_alias(std::string_view statement, const Object& table, size_
   });
 }
 
-bool has_altered_table_syntax(std::string_view statement) {
-  // Most statements need not be split into tokens.
-  const std::string lower = ascii_lower(statement);
-  if (!lower.contains("field") && !lower.contains("renaming") && !lower.contains(streams::kTableStartOption)) return false;
-  const auto tokens = tokens_of(statement);
-  for (size_t i = 0; i + 2 < tokens.size(); ++i) {
-    const bool has_string = tokens[i + 2].kind == TokenKind::kString;
-    if (tokens[i].is_word("from") && tokens[i + 1].is_word("field") && has_string) return true;
-    if (tokens[i].is_word("renaming") && tokens[i + 1].is_word("columns") && tokens[i + 2].is_symbol("(")) return true;
-  }
-  return TableText(std::string(statement)).option(streams::kTableStartOption).has_value();
-}
-
 bool has_added_column_syntax(std::string_view statement) {
   const auto tokens = tokens_of(statement);
   for (size_t i = 0; i + 2 < tokens.size(); ++i) {

@@ -45,8 +45,6 @@ std::string with_excluded_columns(std::string_view statement, std::string_view t
 std::string with_altered_table(std::string_view statement, std::string_view table, const TableAlteration& change);
 // Whether a statement names a column of `table` by its position, as in FROM t AS x (a, b).
 bool has_positional_alias(std::string_view statement, const Object& table, size_t column);
-// Whether a statement has FROM FIELD, RENAMING COLUMNS or start_offsets, which need version 4 of the file `objects`.
-bool has_altered_table_syntax(std::string_view statement);
 // Returns a CREATE TABLE statement without the added columns that none of `readers` can see. Any other statement, or one without
 // readers, is unchanged.
 std::string without_unseen_columns(std::string_view statement, std::span<const std::string_view> readers);

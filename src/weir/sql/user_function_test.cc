@@ -25,19 +25,6 @@ TEST(UserFunctions, expansion_is_bounded) {
   }
 }
 
-// Property: a cluster with a node of release 0.3.0 stores no statement that this node cannot plan.
-TEST(UserFunctions, need_planner_version_6) {
-  for (const char* const statement : {"CREATE FUNCTION f() RETURNS int RETURN 1", "CREATE VIEW v (a) AS SELECT b FROM t",
-                                      "CREATE VIEW v AS SELECT b FROM t ORDER BY b", "CREATE VIEW v AS SELECT sha256(b) FROM t",
-                                      "CREATE SOURCE s (a text, n AS TRY_CAST(a AS int)) WITH (topic = 's')"}) {
-    for (const int version : {5, 6}) {
-      Catalog catalog;
-      catalog.set_planner_version(version);
-      EXPECT_EQ(prepare(fmt::format("CREATE TABLE t (b bytea); {}", statement), catalog).has_value(), version == 6) << statement;
-    }
-  }
-}
-
 // Property: an error in a quoted body points into the statement, and no prefix of a statement reaches an assertion.
 TEST(UserFunctions, errors_have_positions) {
   constexpr std::string_view kText =

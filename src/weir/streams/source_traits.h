@@ -19,7 +19,6 @@ struct SourceTraits {
   bool has_tables = false;
   bool uses_local_files = false;  // it stays on the node that created it
   bool reads_lines = false;       // the option "format" must be text, json or csv, and the connector receives it too
-  bool is_new = false;            // release 0.4.0 lacks it
   std::initializer_list<std::string_view> options = {};
   std::initializer_list<std::string_view> required_options = {};
   std::string_view skipped_records_hint = {};  // for the warning of a view that has skipped its records
@@ -32,7 +31,6 @@ inline constexpr SourceTraits kSourceTraits[] = {
          "to read a PostgreSQL value that Weir's type cannot hold, list its column in the source's option text_columns"},
     {.connector = "mysql",
      .has_tables = true,
-     .is_new = true,
      .skipped_records_hint =
          "to read a MySQL value that Weir's type cannot hold, list its column in the source's option text_columns"},
     {.connector = "file",

@@ -226,7 +226,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   connector->limit_memory(sink_.connector_bytes_max(), {create_spill_file, sink_.spill_max()});
   connector->continue_from(*this);
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
-  outbox.set_numbers_rows(job_.has_readers_of(streams::kLevelWithRejectedRows));
+  outbox.set_numbers_rows(!job_.has_previous_readers());
   const bool was_new = outbox.is_new();
   WEIR_CO_TRY(SinkTarget target, co_await connector->open(was_new, stop));
   if (!sink_.definition().connector->stores_progress()) target.progress = outbox.acknowledged_progress();
@@ -275,7 +275,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
 Task<Result<void>> ConnectorSinkWriter::wait_for_commit(SinkConnector* connector, runtime::StopToken stop) {
   CommitOutbox& outbox = sink_.outbox();
   runtime::Executor& executor = context_.env().executor;
-  outbox.set_numbers_rows(job_.has_readers_of(streams::kLevelWithRejectedRows));
+  outbox.set_numbers_rows(!job_.has_previous_readers());
   if (pacing_.commit_at() > executor.now()) WEIR_CO_CHECK(co_await runtime::sleep_until(executor, pacing_.commit_at(), stop));
   const bool gives_up_rows =
       sink_.definition().connector->on_rejection == streams::OnRejection::kDeadLetter && outbox.blames_pending_rows();
@@ -403,7 +403,7 @@ std::string ConnectorSinkWriter::rejection_text() const {
 
 bool ConnectorSinkWriter::keeps_rejected_rows() const {
   // A process of an earlier release would forget them.
-  if (!job_.has_readers_of(streams::kLevelWithRejectedRows)) return false;
+  if (job_.has_previous_readers()) return false;
   if (sink_.definition().connector->on_rejection == streams::OnRejection::kDeadLetter) return true;
   // Rows without a key keep their order, and the offsets in the target must not cover a row that it lacks.
   return sink_.outbox().rows().key && !sink_.outbox().rows().can_resume;

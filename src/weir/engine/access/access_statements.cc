@@ -18,12 +18,11 @@ namespace {
 constexpr Duration kTopicListTimeMax = 30s;
 constexpr Duration kAclArrivalTimeMax = 5s;
 constexpr Duration kAclArrivalPoll = 2ms;
-constexpr int kFirstPlannerWithIdentities = 8;
 
 // An earlier release ignores the privileges of objects, and removes their identities from the catalog.
-Result<void> check_identity_support(const GrantPlan& plan, const MemberSupport& support) {
+Result<void> check_identity_support(const GrantPlan& plan, OldestRelease oldest) {
   const auto is_of_object = [](const client::AclBinding& acl) { return acl.resource.starts_with(auth::kObjectResourcePrefix); };
-  if (support.planner_version >= kFirstPlannerWithIdentities || std::ranges::none_of(plan.added, is_of_object)) return {};
+  if (oldest == OldestRelease::kCurrent || std::ranges::none_of(plan.added, is_of_object)) return {};
   return fail(query_error(SqlState::kFeatureNotSupported, "privileges on objects require all nodes to be upgraded",
                           "Finish the upgrade, or use weir acl allow."));
 }
@@ -148,7 +147,7 @@ Task<Result<StatementResult>> AccessStatements::execute(const sql::Prepared* sta
     for (const client::TopicPtr& topic : all) topics.insert(topic->name);
   }
   WEIR_CO_TRY(GrantPlan plan, plan_access_change(change, grantees, acls, store_.objects(), topics));
-  WEIR_CO_CHECK(check_identity_support(plan, context_.member_support()));
+  WEIR_CO_CHECK(check_identity_support(plan, context_.oldest_release()));
   WEIR_CO_CHECK(co_await apply(&plan));
   result.warnings = std::move(plan.warnings);
   result.notices.append_range(plan.notices);

@@ -149,22 +149,16 @@ class ChangePlanner {
 
 }  // namespace
 
-Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us, int planner,
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us,
                                const Names& stopped, const EditRequest& request) {
-  for (const ObjectEntry& entry : before.file.objects) planner = std::clamp(entry.planner, planner, sql::kPlannerVersion);
-  for (ObjectEntry& entry : file.objects) {
-    if (entry.planner == sql::kPlannerVersion) entry.planner = planner;
-  }
-  const bool is_limited = planner < sql::kPlannerVersion;
-  keep_planner_versions(before, defined, request.has_versions, file);
-  const bool may_upgrade = std::ranges::any_of(file.objects, [&](const ObjectEntry& entry) { return entry.planner != planner; });
+  keep_planner_versions(before, defined, request.has_versions(), file);
+  const bool may_upgrade =
+      std::ranges::any_of(file.objects, [](const ObjectEntry& entry) { return entry.planner != sql::kPlannerVersion; });
   // An upgrade can change the layout of a view, which rebuilds its followers. Each round upgrades at least one more object.
   for (;;) {
     Result<ChangePlan> plan =
         ChangePlanner(before, may_upgrade ? file : std::exchange(file, {}), defined, request, now_us).plan(stopped);
-    if (!plan) return fail(is_limited ? plan.error().within("a node of the cluster has yet to be upgraded") : plan.error());
-    plan->is_planner_limited = is_limited;
-    if (!upgrade_planner_versions(plan->next, plan->new_dataflows, planner, file)) return plan;
+    if (!plan || !upgrade_planner_versions(plan->next, plan->new_dataflows, file)) return plan;
   }
 }
 

@@ -21,8 +21,7 @@ struct InputFacts;  // input_facts.h
 
 // What a text asks for in addition to its definitions.
 struct EditRequest {
-  InputFacts* facts = nullptr;       // if null, no loss is detected
-  bool has_versions = false;         // dataflows may be continued, saved or made to wait; requires `facts`
+  InputFacts* facts = nullptr;       // if null, no loss is detected, and nothing is continued, saved or made to wait
   bool accepts_all = false;          // no sink or alert starts to wait
   Names accepted = {};               // ALTER ... ACCEPT
   Names rebuilt = {};                // ALTER ... REBUILD
@@ -34,6 +33,7 @@ struct EditRequest {
   bool converts_values = false;      // in that copy
   uint64_t message_tag = 0;          // for new alerts
 
+  bool has_versions() const { return facts != nullptr; }
   bool switches_table() const { return !truncated_table.empty() || !copied_table.empty(); }
 };
 
@@ -41,16 +41,14 @@ struct ChangePlan {
   Objects next;
   Names new_dataflows;                // dataflows that start without state
   std::vector<ObjectChange> changes;  // one for each object that the text names or affects
-  bool is_planner_limited = false;    // new dataflows do not get the current planner version
   Names mixed_ages = {};              // see Continuation::mixes_ages
   Names evicted = {};                 // the views that lose an older saved version
 };
 
 // `file` holds the statements after the change. `defined` names the objects that the text creates or replaces.
-// `planner` is the latest planner version that all nodes support. It is exceeded only if `before` already does.
 // Propagates the error from sql::prepare if the change makes an object invalid, unless it is one of `stopped`. Errors: 55000 if
 // an object with a dropped input is resumed but cannot continue from its state, or if keep_history or REVERT is impossible.
 Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us,
-                               int planner = sql::kPlannerVersion, const Names& stopped = {}, const EditRequest& request = {});
+                               const Names& stopped = {}, const EditRequest& request = {});
 
 }  // namespace weir::engine

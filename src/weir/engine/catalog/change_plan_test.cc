@@ -21,7 +21,7 @@ class ChangePlanTest : public testing::Test {
     EXPECT_TRUE(prepared) << prepared.error().message();
     const Owners owners{.author = {.name = user, .host = "", .user = {}}, .new_owners = {}};
     const Names defined = apply_statements(prepared.value(), {.unit = unit}, owners, rest);
-    ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1, common_planner_).value();
+    ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1).value();
     apply_pauses(*prepared, plan.next.file);
     normalize_jobs(plan.next);
     origins_.clear();
@@ -39,7 +39,6 @@ class ChangePlanTest : public testing::Test {
   int planner(std::string_view name) const { return objects_.entry(name)->planner; }
   uint64_t job(std::string_view name) const { return objects_.entry(name)->job; }
 
-  int common_planner_ = sql::kPlannerVersion;
   Objects objects_;
   std::map<uint64_t, uint64_t> origins_;
 };
@@ -149,20 +148,6 @@ TEST_F(ChangePlanTest, a_rebuilt_object_moves_to_the_current_planner) {
   EXPECT_EQ(planner("m"), sql::kPlannerVersion);
   EXPECT_EQ(planner("later"), sql::kPlannerVersion);
   EXPECT_EQ(planner("sums"), 4);
-}
-
-// Property: until all nodes are upgraded, new and rebuilt objects get the version that all support, and they keep it afterwards.
-TEST_F(ChangePlanTest, a_rolling_upgrade_limits_the_planner) {
-  common_planner_ = 5;
-  execute(sales_source() + kSums, "file");
-  EXPECT_THAT(execute("CREATE OR REPLACE SOURCE s (k text, v bigint) WITH (topic = 's')"), ElementsAre("sums"));
-  EXPECT_EQ(planner("s"), 5);
-  common_planner_ = sql::kPlannerVersion;
-  EXPECT_THAT(execute(kBestSales), ElementsAre("best"));
-  common_planner_ = 5;
-  EXPECT_THAT(execute("CREATE VIEW plain AS SELECT k FROM s"), IsEmpty());
-  EXPECT_EQ(planner("sums"), 5);
-  EXPECT_EQ(planner("best"), sql::kPlannerVersion);
 }
 
 // Property: a view that the current planner would leave open is not rebuilt by its file, but is by stating the default lateness.

@@ -25,7 +25,7 @@ EditPlanner::EditPlanner(const Objects& before, const Names& defined, const Edit
                          ChangePlan& plan)
     : before_(before), defined_(defined), request_(request), now_us_(now_us), plan_(plan) {
   discard_saved_versions(request.discarded, next_.file);
-  for (size_t i = 0; request.has_versions && i < before.file.objects.size(); ++i) {
+  for (size_t i = 0; request.has_versions() && i < before.file.objects.size(); ++i) {
     const ObjectEntry& old = before.file.objects[i];
     if ((!old.is_view() && !old.is_output()) || request.dropped.contains(old.name)) continue;
     const ObjectEntry* const now = std::as_const(next_).entry(old.name, i);
@@ -144,7 +144,7 @@ Result<void> EditPlanner::check_no_renamed_output(const ObjectEntry& entry) cons
 VersionIds EditPlanner::awaited_edits(Subject& subject) const {
   const std::string& name = subject.entry.name;
   const bool is_released = subject.must_rebuild || request_.accepted.contains(name) || request_.dropped.contains(name);
-  subject.is_accepted = is_released || request_.accepts_all || !request_.has_versions;
+  subject.is_accepted = is_released || request_.accepts_all || !request_.has_versions();
   const std::vector<std::string> lossy = upstream_among(name, lossy_);
   if (!subject.old->frozen && (lossy.empty() || subject.running == nullptr)) return {};
   if (subject.running != nullptr && !may_have_same_target(*subject.running, next_.definitions.for_job(name, std::nullopt)))
@@ -205,9 +205,8 @@ std::optional<EditPlanner::Reuse> EditPlanner::find_saved_version(const Subject&
 }
 
 Result<EditPlanner::Reuse> EditPlanner::find_continuation(const ObjectEntry& old, const ObjectEntry& entry) const {
-  if (!request_.has_versions) return cannot_continue("a node of the cluster has yet to be upgraded");
   const DataflowDefinition* const running = before_.dataflow(old);
-  if (running == nullptr || (!old.is_view() && !old.is_output()) || old.has_dropped_input() ||
+  if (!request_.has_versions() || running == nullptr || (!old.is_view() && !old.is_output()) || old.has_dropped_input() ||
       request_.dropped.contains(old.name))
     return cannot_continue("its state is not available");
   Names inputs = inlined_by(old);

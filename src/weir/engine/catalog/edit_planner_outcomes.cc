@@ -180,7 +180,7 @@ Result<void> EditPlanner::rebuild(Subject& subject) {
   subject.change.action = old == nullptr ? ObjectChange::Action::kCreated : ObjectChange::Action::kRebuilt;
   if (subject.running != nullptr && entry.is_view()) {
     note_loss(subject, loss_of(*old, entry));
-    if (subject.change.loses_records && request_.has_versions && !request_.dropped.contains(entry.name))
+    if (subject.change.loses_records && request_.has_versions() && !request_.dropped.contains(entry.name))
       edit_.save(*old, FrozenVersion::Cause::kRebuilt);
   } else if (subject.running != nullptr && entry.is_output()) {
     const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);

@@ -24,9 +24,8 @@ class EditedPipeline {
     const auto no_issues = [](const std::string&) { return DataflowFacts(); };
     InputFacts facts{no_issues};
     facts.topics["e"] = {TopicFacts::State::kPresent, {}, {{deleted_, deleted_ + 1}}};
-    const EditRequest request{
-        .facts = &facts, .has_versions = true, .accepts_all = accepts, .accepted = accepts ? defined : Names()};
-    Result<ChangePlan> plan = plan_change(objects_, std::move(rest.file), defined, 1, sql::kPlannerVersion, {}, request);
+    const EditRequest request{.facts = &facts, .accepts_all = accepts, .accepted = accepts ? defined : Names()};
+    Result<ChangePlan> plan = plan_change(objects_, std::move(rest.file), defined, 1, {}, request);
     ASSERT_TRUE(plan) << plan.error().message();
     for (const std::string& name : plan->new_dataflows) plan->next.entry(name)->history.first = {{"e", {}, {deleted_}}};
     apply_pauses(*prepared, plan->next.file);

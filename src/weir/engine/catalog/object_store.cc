@@ -22,6 +22,8 @@ std::string_view hold_text(SqlHold hold) {
     case SqlHold::kOption: return "SQL is on hold, because weir.sql.hold is set";
     case SqlHold::kStandby: return "SQL is on hold until weir mirror promote, because this cluster is a standby";
     case SqlHold::kSnapshot: return "SQL is on hold until weir recovery finish, because this cluster was started from a snapshot";
+    case SqlHold::kUnsupportedMember:
+      return "SQL is on hold until the members with a release before 0.5.0 are upgraded or removed";
   }
   return "";
 }

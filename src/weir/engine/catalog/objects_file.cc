@@ -16,7 +16,6 @@ namespace weir::engine {
 namespace {
 
 constexpr uint64_t kVersion = 4;
-constexpr uint64_t kCompatibleVersion = 2;  // release 0.4.0 reads it
 // By Pause::Cause.
 constexpr std::array<std::string_view, 5> kCauseNames = {"user", "memory", "crash", "crash_while_load", "dropped_input"};
 // By ResumePosition::Kind.
@@ -364,12 +363,6 @@ void convert_version_1(ObjectsFile& file) {
   }
 }
 
-bool uses_altered_table(const ObjectEntry& entry) {
-  const auto has_syntax = [](const StoredStatement& one) { return sql::has_altered_table_syntax(one.sql); };
-  return sql::has_altered_table_syntax(entry.sql) || std::ranges::any_of(entry.recipe.statements, has_syntax) ||
-         (entry.previous && std::ranges::any_of(entry.previous->recipe.statements, has_syntax));
-}
-
 }  // namespace
 
 const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const TableTopic& wanted) {
@@ -379,16 +372,9 @@ const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const
   return found == entries.end() ? nullptr : &*found;
 }
 
-bool needs_version_4(const ObjectsFile& file) {
-  return !file.saved.empty() || std::ranges::any_of(file.objects, [](const ObjectEntry& entry) {
-    return entry.frozen || entry.is_continued || uses_altered_table(entry);
-  });
-}
-
 // One object per line, which JsonWriter cannot produce.
 std::string text_of(const ObjectsFile& file, EntryTexts* cache) {
-  std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)",
-                                 needs_version_4(file) ? kVersion : kCompatibleVersion, file.next_job);
+  std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)", kVersion, file.next_job);
   for (size_t i = 0; i < file.objects.size(); ++i) {
     text += i == 0 ? "\n" : ",\n";
     if (cache != nullptr)

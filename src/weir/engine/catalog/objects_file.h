@@ -1,6 +1,6 @@
 // The stored form of the engine's objects: the statements that created them, in order, and the job of each.
 //
-// Format: docs/formats/sql-objects.md. Version 1 is read and converted; version 2 is written, or version 4 if it is needed.
+// Format: docs/formats/sql-objects.md. Version 4 is written, and the earlier ones are read too.
 //
 // Errors: kMalformedFile; kUnsupportedVersion for a file of a later release.
 #pragma once
@@ -189,9 +189,6 @@ struct ObjectsFile {
 
   bool is_empty() const { return objects.empty() && saved.empty(); }
 };
-
-// Whether release 0.4.0 would misread the file, or delete state that it lists.
-bool needs_version_4(const ObjectsFile& file);
 
 // The entries that text_of() has last written, in order, each with its text.
 using EntryTexts = std::vector<std::unique_ptr<std::pair<ObjectEntry, std::string>>>;

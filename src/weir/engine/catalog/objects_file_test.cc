@@ -98,7 +98,7 @@ TEST(ObjectsFile, keeps_an_unknown_kind) {
 // later release. Fails if a quote in a column or a value ends it early, or if a note counts as a topic.
 TEST(ObjectsFile, keeps_the_topic_notes_of_0_4_0) {
   const std::string stored =
-      "{\"version\":2,\"next_job\":1,\"objects\":[\n],"
+      "{\"version\":4,\"next_job\":1,\"objects\":[\n],"
       R"("table_topics":[{"name":"t missing \"a \"\"b\"\" 'c\" 'it''s \"x\"'","generated":false},)"
       R"({"name":"u truncated","generated":false},{"name":"u-0123456789ab","generated":true},)"
       R"({"name":"t missing \"n\" ''","generated":false},{"name":"t missing \"later","generated":false}]})"

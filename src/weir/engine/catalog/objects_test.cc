@@ -23,7 +23,7 @@ Result<Objects> objects_after(const Objects& before, const std::string& sql, con
   }
   const Names defined = apply_statements(prepared, {.unit = unit}, {}, rest);
   apply_pauses(prepared, rest.file);
-  WEIR_TRY(ChangePlan plan, plan_change(before, std::move(rest.file), defined, 1, sql::kPlannerVersion, rest.stopped));
+  WEIR_TRY(ChangePlan plan, plan_change(before, std::move(rest.file), defined, 1, rest.stopped));
   apply_pauses(prepared, plan.next.file);
   normalize_jobs(plan.next);
   return std::move(plan.next);

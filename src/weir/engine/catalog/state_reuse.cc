@@ -240,15 +240,16 @@ void keep_planner_versions(const Objects& before, const Names& defined, bool may
   }
 }
 
-bool upgrade_planner_versions(const Objects& next, const Names& new_dataflows, int planner, ObjectsFile& file) {
+bool upgrade_planner_versions(const Objects& next, const Names& new_dataflows, ObjectsFile& file) {
   bool is_changed = false;
   for (ObjectEntry& entry : file.objects) {
-    if (entry.planner == planner || !new_dataflows.contains(entry.name)) continue;
+    if (entry.planner == sql::kPlannerVersion || !new_dataflows.contains(entry.name)) continue;
     const DataflowDefinition planned = next.definitions.for_job(entry.name, std::nullopt);
     const PlanRecipe recipe{next.current_statements_of(entry.name)};
-    if (!reads_newer_plain_view(next, entry) && !has_columns_under(planner, entry.name, recipe, *planned.plan()->schema))
+    if (!reads_newer_plain_view(next, entry) &&
+        !has_columns_under(sql::kPlannerVersion, entry.name, recipe, *planned.plan()->schema))
       continue;
-    entry.planner = planner;
+    entry.planner = sql::kPlannerVersion;
     is_changed = true;
   }
   return is_changed;

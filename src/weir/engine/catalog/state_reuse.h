@@ -28,8 +28,8 @@ Names input_topics_of(const sql::Catalog& catalog, std::string_view name);
 // A statement that can use the state of an earlier version keeps the planner version of that state. The catalog would otherwise
 // describe a plan with other properties than the one that runs.
 void keep_planner_versions(const Objects& before, const Names& defined, bool may_continue, ObjectsFile& file);
-// A dataflow that starts without state moves to version `planner`, unless that would change its columns. It must move if it
+// A dataflow that starts without state moves to the current version, unless that would change its columns. It must move if it
 // reads a newer plain view, whose steps an earlier version may be unable to execute. Returns false if `file` is unchanged.
-bool upgrade_planner_versions(const Objects& next, const Names& new_dataflows, int planner, ObjectsFile& file);
+bool upgrade_planner_versions(const Objects& next, const Names& new_dataflows, ObjectsFile& file);
 
 }  // namespace weir::engine

@@ -94,10 +94,6 @@ void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan,
     };
     add(result.warnings, object->times->warning);
     add(result.notices, object->times->notice);
-    if (plan.is_planner_limited)
-      add(result.warnings,
-          "is planned as in an earlier release, because a node of the cluster has yet to be upgraded; to get the current plan "
-          "and defaults, drop and recreate it after the upgrade");
   }
   const sql::GrowthMessage message = sql::growth_message_of(*object, plan.next.catalog);
   append_warning(result.warnings, warning_line(message.warning));
@@ -128,13 +124,11 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
                    fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));
 }
 
-Result<void> report_forced_drops(const std::vector<sql::Prepared>& statements, const std::vector<sql::Prepared>& visible,
-                                 int planner, std::vector<StatementResult>& results) {
+void report_forced_drops(const std::vector<sql::Prepared>& statements, const std::vector<sql::Prepared>& visible,
+                         std::vector<StatementResult>& results) {
   for (size_t i = 0; i < statements.size(); ++i) {
     const auto* const drop = std::get_if<sql::DropObjects>(&statements[i].what);
     if (drop == nullptr || drop->stopped.empty()) continue;
-    if (!sql::PlannerRules{.version = planner}.has_forced_drop)
-      return fail(SqlState::kFeatureNotSupported, "DROP ... FORCE is not available until all nodes of the cluster are upgraded");
     const std::vector<std::string>& known = std::get<sql::DropObjects>(visible[i].what).stopped;
     std::string names;
     for (const std::string& name : known) names += (names.empty() ? "\"" : ", \"") + name + '"';
@@ -142,7 +136,6 @@ Result<void> report_forced_drops(const std::vector<sql::Prepared>& statements, c
     append_warning(results[i].warnings,
                    warning_line("stopping dependent objects, which keep their definitions and state: " + names));
   }
-  return {};
 }
 
 std::string_view force_hint(const std::vector<sql::Prepared>& statements) {

@@ -52,9 +52,8 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
                    std::vector<StatementResult>& results);
 
 // Warns of the objects that each statement stops. `visible` has the same statements, prepared against the caller's catalog.
-// Errors: 0A000 if `planner`, the version that all nodes support, is that of a release without FORCE.
-Result<void> report_forced_drops(const std::vector<sql::Prepared>& statements, const std::vector<sql::Prepared>& visible,
-                                 int planner, std::vector<StatementResult>& results);
+void report_forced_drops(const std::vector<sql::Prepared>& statements, const std::vector<sql::Prepared>& visible,
+                         std::vector<StatementResult>& results);
 
 // The end of an error about hidden dependents. Empty unless a statement is a DROP.
 std::string_view force_hint(const std::vector<sql::Prepared>& statements);
@@ -71,11 +70,10 @@ Task<Result<void>> create_topics_of(EngineContext* context, const std::vector<sq
 //
 // Shard: the engine's, under the DDL lock.
 
-// Calls plan_change() until it has all facts. Errors: those of plan_change(); 55000 if the edit needs all nodes to be upgraded.
+// Calls plan_change() until it has all facts. Errors: those of plan_change(); 55000 if it defines an object during a rolling
+// upgrade.
 Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deployment, const RemainingObjects* rest,
                                    const Names* defined, EditRequest edit, const Request* request);
-// Errors: 55000 if a node that has yet to be upgraded could not read the changed objects.
-Task<Result<void>> check_file_version(Deployment* deployment, DdlChange change, const Names* defined);
 // Notes where the new dataflows begin to read. An offset that cannot be read stays 0, so that a later edit assumes the worst.
 Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan);
 
@@ -113,7 +111,7 @@ Task<Result<void>> register_sink_schemas(EngineContext* context, const ChangePla
 // --- table_changes.cc ---
 // Checks the planned effect of ALTER TABLE and of indexes on tables. No I/O.
 
-// `planner` is the version that all nodes support. Errors: 55000 if one could not load the change; 0A000.
-Result<void> check_table_changes(const DdlChange& change, int planner);
+// Errors: 0A000 if a reader of an altered table would lose its state, or if a file alters its own table.
+Result<void> check_table_changes(const DdlChange& change);
 
 }  // namespace weir::engine

@@ -162,8 +162,7 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
       added.warnings = {"only objects on this node were reassigned; run the statement on the other nodes too"};
   }
   WEIR_ASSERT(checked.results.size() == checked.prepared.size(), checked.results.size(), checked.prepared.size());
-  WEIR_CO_CHECK(report_forced_drops(checked.prepared, is_restricted ? seen : checked.prepared,
-                                    context_.member_support().planner_version, checked.results));
+  report_forced_drops(checked.prepared, is_restricted ? seen : checked.prepared, checked.results);
   co_return checked;
 }
 
@@ -296,8 +295,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, input->original};
-  WEIR_CO_CHECK(check_table_changes(change, context_.member_support().planner_version));
-  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));
+  WEIR_CO_CHECK(check_table_changes(change));
   WEIR_CO_CHECK(deployment_->check(change));
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
@@ -313,7 +311,6 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   if (input->load)
     WEIR_CO_CHECK(co_await note_topics_of_copies(&context_, &store_.objects(), &plan->next, &*input->load, &chosen.topics));
   default_topics_.record(std::move(chosen.topics), plan->next);
-  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, change, &defined));  // with the notes about tables
   co_await record_first_offsets(&context_, &*plan);
   WEIR_CO_CHECK(co_await offset_groups_.prepare_change(&*plan));
   WEIR_ASSERT(!topic.awaits_copy() && !options.dry_run);

@@ -9,11 +9,10 @@
 #include "weir/engine/catalog/expiring_windows.h"
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/query/topic_history.h"
+#include "weir/engine/query_error.h"
 #include "weir/engine/request.h"
 #include "weir/engine/topic_configs.h"
 #include "weir/sql/planning_cancel.h"
-#include "weir/sql/system_views.h"
-#include "weir/streams/ops/rank/top_n_final.h"
 #include "weir/streams/takeover/takeover_plan.h"
 #include "weir/streams/view/snapshot_cursor.h"
 #include "weir/streams/view/view_snapshot.h"
@@ -178,11 +177,23 @@ Task<void> follow_views_without_history(EngineContext* context, ChangePlan* plan
 Result<ChangePlan> plan_cancelable(const EngineContext& context, const RemainingObjects& rest, const Names& defined,
                                    const EditRequest& edit, const Request& request) {
   const sql::PlanningCancelScope cancel(request.is_cancelled);
-  Result<ChangePlan> plan = plan_change(*rest.before, rest.file, defined, context.env.clock.wall_ms() * 1000,
-                                        context.member_support().planner_version, rest.stopped, edit);
+  Result<ChangePlan> plan = plan_change(*rest.before, rest.file, defined, context.env.clock.wall_ms() * 1000, rest.stopped, edit);
   // Objects whose planning was canceled appear invalid, so the plan must be discarded.
   WEIR_CHECK(sql::PlanningCancelScope::check());
   return plan;
+}
+
+// A member with the previous release could neither plan a new definition nor keep all that is stored with it.
+Task<Result<void>> check_members_upgraded(Deployment* deployment, const std::vector<ObjectChange>* changes) {
+  const auto defined = std::ranges::find_if(*changes, [](const ObjectChange& change) {
+    return change.action != ObjectChange::Action::kKept && change.action != ObjectChange::Action::kDropped;
+  });
+  if (defined == changes->end()) co_return Result<void>();
+  WEIR_CO_TRY(const OldestRelease oldest, co_await deployment->oldest_release());
+  if (oldest == OldestRelease::kCurrent) co_return Result<void>();
+  co_return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                             "cannot create or change objects while a member has yet to be upgraded",
+                             "Complete the upgrade, or remove a node that will not return."));
 }
 
 void add_topic_offsets(const std::string& topic, const TopicFacts& facts, bool is_at_end, std::vector<TopicOffsets>& all) {
@@ -227,47 +238,17 @@ Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deploymen
   };
   InputFacts facts{dataflow_facts, stopped_saved_versions(*deployment)};
   edit.facts = &facts;
-  edit.has_versions = true;
-  for (;;) {  // each round adds a fact about a topic or a view, or finds an earlier release
+  for (;;) {  // each round adds a fact about a topic or a view
     Result<ChangePlan> plan = plan_cancelable(*context, *rest, *defined, edit, *request);
     const auto has_effect = [](const ObjectChange& change) { return change.effect != ObjectChange::Effect::kNone; };
     const bool has_new_facts = co_await read_wanted_facts(
         context, deployment, &facts, plan && std::ranges::any_of(plan->changes, has_effect), request->stop.token());
     if (has_new_facts) continue;
     if (!plan) co_return plan;
-    if (edit.has_versions && needs_version_4(plan->next.file) && !needs_version_4(rest->before->file)) {
-      WEIR_CO_TRY(edit.has_versions, co_await deployment->supports_versions());
-      if (!edit.has_versions) continue;
-    }
-    if (!edit.has_versions && !edit.accepts_all && !edit.switches_table() &&
-        std::ranges::any_of(plan->changes, &ObjectChange::loses_records)) {
-      co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                     "the edit would lose history, which cannot be saved while a node of the cluster has yet to be upgraded; "
-                     "complete the upgrade, or accept the loss with weir sql load --yes");
-    }
+    WEIR_CO_CHECK(co_await check_members_upgraded(deployment, &plan->changes));
     co_await follow_views_without_history(context, &*plan);
     co_return plan;
   }
-}
-
-Task<Result<void>> check_file_version(Deployment* deployment, DdlChange change, const Names* defined) {
-  const Objects* const next = &change.plan.next;
-  const auto uses_new_syntax = [&](const std::string& name) {
-    const sql::ObjectPtr object = next->catalog.find(name);
-    if (object == nullptr) return false;
-    return object->on_change != sql::OnChange::kUnstated ||
-           sql::reads_firings(next->catalog, object->reads, sql::ReadDepth::kInlined) ||
-           (object->physical_plan != nullptr && streams::has_final_top_n(*object->physical_plan));
-  };
-  if (needs_version_4(deployment->objects().file) ||
-      (!needs_version_4(next->file) && std::ranges::none_of(*defined, uses_new_syntax) &&
-       std::ranges::none_of(change.statements, &sql::Prepared::has_new_syntax)))
-    co_return Result<void>();
-  WEIR_CO_TRY(const bool is_supported, co_await deployment->supports_versions());
-  if (is_supported) co_return Result<void>();
-  co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                 "cannot store this change while a node of the cluster has yet to be upgraded, because it uses a statement, an "
-                 "option or a connector that is new in this release");
 }
 
 Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan) {

@@ -332,8 +332,7 @@ class TableRedefiner {
   Task<Result<void>> start_empty(Definition* table) {
     const std::string& topic = table->notes.topic();
     Warnings& notices = choice_.notices[table->name];
-    WEIR_CO_TRY(const bool may_store_offsets, co_await text_.deployment.supports_versions());
-    if (choice_.unnamed.contains(table->name) && (!may_store_offsets || needs_new_topic(*table))) {
+    if (choice_.unnamed.contains(table->name) && needs_new_topic(*table)) {
       const std::string generated = generate_topic_name(context_.env, table->name);
       leave(table->name, false);
       table->notes.set(Fact::kTruncated);

@@ -74,7 +74,7 @@ bool DirectoryImport::is_due() const {
   const EngineOptions& options = context_.options;
   if (failover_.is_active()) return false;
   return has_marker_ || local_.is_stopped() || !options.group.empty() ||
-         (options.membership && options.membership->shares_objects);
+         (options.membership && options.membership->shares_objects && context_.hold() != SqlHold::kUnsupportedMember);
 }
 
 DirectoryObjects DirectoryImport::directory() const {

@@ -73,7 +73,8 @@ Task<void> JobScheduler::run(JobScheduler* self) {
   while (!self->stop_.stop_requested()) {
     self->woken_.reset();
     std::erase_if(self->replicas_, [](const auto& one) { return one.second->is_finished(); });
-    if (!self->placement().members.empty()) self->context_.placed_state_level = self->placement().state_level;
+    if (!self->placement().members.empty())
+      self->context_.oldest_placed = oldest_release_of(self->placement().state_level, kMemberLevel);
     self->topics_.drop_unused_offers();
     self->release_memory();
     if (self->services_.catalog.latest().objects_revision == self->services_.objects_revision) self->update_targets();
@@ -240,10 +241,11 @@ void JobScheduler::release_memory() {
 }
 
 void JobScheduler::report() {
+  const bool is_draining = context_.options.membership && context_.options.membership->is_draining;
   placement::Report report{.free_memory_bytes = context_.budget.available(),
                            .has_mail = !context_.options.sender.smtp_url.empty(),
-                           .is_leaving = is_leaving_ || (context_.options.membership && context_.options.membership->is_draining),
-                           .state_level = streams::kEpochLogReaderLevel};
+                           .is_leaving = is_leaving_ || is_draining || context_.hold() == SqlHold::kUnsupportedMember,
+                           .state_level = kMemberLevel};
   if (const MonoTime now = context_.env.executor.now(); now >= next_measurement_) {
     state_bytes_.clear();
     next_measurement_ = now + kSchedulerInterval;

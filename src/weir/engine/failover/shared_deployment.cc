@@ -95,16 +95,16 @@ Task<Result<bool>> SharedDeployment::accept_startup_file(std::string* unit, std:
   co_return true;
 }
 
-Task<Result<bool>> SharedDeployment::supports_versions() {
-  // The members join their group once a catalog exists.
-  if (catalog().revision == 0) co_return context_.member_support().planner_version == sql::kPlannerVersion;
+Task<Result<OldestRelease>> SharedDeployment::oldest_release() {
+  // Without a broker, only the placement shows the other members. They join their group once a catalog exists.
+  if (context_.options.membership || catalog().revision == 0) co_return context_.oldest_release();
   runtime::Executor& executor = context_.env.executor;
-  for (const MonoTime end = executor.now() + kFirstPlacementTimeMax; !context_.placed_state_level;) {
+  for (const MonoTime end = executor.now() + kFirstPlacementTimeMax; !context_.oldest_placed;) {
     if (executor.now() >= end)
       co_return fail(ErrorCode::kUnavailable, fmt::format("group {} is unavailable; try again", failover_.names().group()));
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kLoadCheckInterval, context_.stop.token()));
   }
-  co_return context_.member_support().state_level >= streams::kLevelWithTakeovers;
+  co_return context_.oldest_release();
 }
 
 Result<void> SharedDeployment::check(DdlChange change) {

@@ -16,7 +16,7 @@ class SharedDeployment final : public Deployment {
 
   Task<void> begin() override;
   Task<Result<bool>> accept_startup_file(std::string* unit, std::string_view sql) override;
-  Task<Result<bool>> supports_versions() override;
+  Task<Result<OldestRelease>> oldest_release() override;
   Result<void> check(DdlChange change) override;
   Task<Result<void>> apply(DdlChange change) override;
   Task<Result<void>> end(StatementResult* last) override;

@@ -15,6 +15,7 @@
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/job/deployment_reads.h"
+#include "weir/engine/oldest_release.h"
 
 namespace weir::engine {
 
@@ -39,8 +40,8 @@ class Deployment : public DeploymentReads {
   virtual Task<Result<bool>> accept_startup_file(std::string* /*unit*/, std::string_view /*sql*/) { co_return true; }
   // Errors: kUnavailable while nothing may run or change; 55000 while SQL is on hold.
   virtual Result<void> check_changeable() const;
-  // Whether every process that reads the objects knows version 4 of their file. Errors: kUnavailable if that is unknown.
-  virtual Task<Result<bool>> supports_versions() { co_return true; }
+  // Among the processes that read the objects. Errors: kUnavailable if that is unknown.
+  virtual Task<Result<OldestRelease>> oldest_release() { co_return OldestRelease::kCurrent; }
   // Changes nothing but the results, so it is part of a dry run.
   virtual Result<void> check(DdlChange /*change*/) { return {}; }
   // Errors: 42P07 if another node has a name that `next` adds.

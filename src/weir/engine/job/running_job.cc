@@ -95,7 +95,7 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
                               .spill_max = context.options.spill_max,
                               .state_topic = std::move(storage.topic),
                               .keeps_only_results = storage.keeps_only_results,
-                              .reader_level = [&context] { return context.member_support().state_level; }};
+                              .has_previous_readers = [&context] { return context.oldest_release() != OldestRelease::kCurrent; }};
   options.snapshots = &context.snapshots;
   options.planted = context.options.planted;
   if (context.options.authorizer != nullptr) options.is_suspended = [this] { return may_lack_permissions(); };

@@ -133,8 +133,6 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deplo
       const ObjectReport* const report = spec != nullptr ? deployment->published(id, name) : nullptr;
       if (report != nullptr && (report->is_stopped || !report->is_open)) co_return false;
       if (report != nullptr && failures->has_lasted(report->status, executor.now())) co_return false;
-      // An owner of an earlier release stores only the epochs that change something.
-      if (context->member_support().planner_version <= 6) until = Refresh::kVisible;
       if (report != nullptr &&
           is_done(!is_replacing && is_current(*spec, report->status, report->has_caught_up), report->status)) {
         if (!is_read) co_return true;

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/retention_readers.h"
-#include "weir/base/text.h"
 #include "weir/metadata/controller/features.h"
 
 namespace weir::metadata {
@@ -11,22 +10,9 @@ namespace {
 
 constexpr size_t kRetentionReadersMax = 100;
 
-Result<void> check_sql_hold(const ConfigContext& context, const ConfigResource& resource, const ConfigMap& values) {
-  constexpr int kPlannerLevelWithHold = 7;
-  const auto is_held = [](const std::string* value) { return value != nullptr && ascii_lower(trim(*value, " ")) == "true"; };
-  if (!is_held(values.find("weir.sql.hold")) || is_held(context.image.config(resource).find("weir.sql.hold"))) return {};
-  for (const auto& [id, broker] : context.image.brokers) {
-    const FeatureRange* const planner = broker->features.find(kSqlPlannerFeature);
-    if (!broker->features.contains(kSharedSqlFeature) || (planner != nullptr && planner->max >= kPlannerLevelWithHold)) continue;
-    return fail(ErrorCode::kInvalidConfig, fmt::format("weir.sql.hold is not supported by broker {}; upgrade or remove it", id));
-  }
-  return {};
-}
-
 }  // namespace
 
 Result<void> check_hold_configs(const ConfigContext& context, const ConfigResource& resource, const ConfigMap& values) {
-  if (resource.type == ConfigResourceType::kBroker) return check_sql_hold(context, resource, values);
   const std::string* const list = values.find(kRetentionReadersOption);
   if (resource.type != ConfigResourceType::kTopic || list == nullptr) return {};
   const RetentionReaders readers(*list);

@@ -8,6 +8,7 @@
 #include "weir/metadata/recoveries.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/node/recovery/snapshot_marker.h"
+#include "weir/sql/planner_rules.h"
 
 namespace weir::node {
 
@@ -40,6 +41,7 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   if (access_changes_ != nullptr && (delta.acls_changed() || delta.scram_changed())) ++*access_changes_;
   engine::ClusterMembership next{.node = membership_.node, .address = membership_.address, .nodes = {}};
   bool have_all_announced = true;
+  int16_t lowest_level = metadata::kSqlPlannerLevel;
   for (const auto& [id, broker] : image->brokers) {
     next.nodes.insert(id);
     const bool can_share = broker->features.contains(std::string(metadata::kSharedSqlFeature));
@@ -47,8 +49,7 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
     // This node's own registration may still be that of the release that it ran before.
     if (!can_share || id == next.node) continue;
     const metadata::FeatureRange* const planner = broker->features.find(std::string(metadata::kSqlPlannerFeature));
-    const int version = planner == nullptr ? engine::kUnannouncedPlannerVersion : planner->max;
-    next.planner_version = std::min(next.planner_version, version);
+    lowest_level = std::min(lowest_level, planner == nullptr ? int16_t{0} : planner->max);
   }
   const bool has_catalog = image->topic(engine::TopicNames("").catalog()) != nullptr;
   next.shares_objects = has_catalog || (next.nodes.size() > 1 && have_all_announced);
@@ -72,6 +73,8 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   }
   next.hold = sql_hold_of(config, next.recovery_entries);
   next.shares_objects = next.shares_objects || metadata::effective_broker_value(config, "weir.sql.state") == "topics";
+  if (next.shares_objects)
+    next.oldest_release = engine::oldest_release_of(static_cast<uint64_t>(lowest_level), metadata::kSqlPlannerLevel);
   if (next != membership_) changed_.set();
   membership_ = std::move(next);
   if (has_catalog || !membership_.export_topic.is_zero()) on_catalog_();

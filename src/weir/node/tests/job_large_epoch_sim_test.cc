@@ -7,16 +7,16 @@ namespace {
 constexpr size_t kLargeEpochSide = 100;  // the view pairs this many rows with each other
 constexpr uint64_t kLargeEpochMemory = 8 << 20;
 
-JobProcess& add_pairs_job(JobReplicas& at, uint64_t reader_level = 1) {
+JobProcess& add_pairs_job(JobReplicas& at) {
   const SourceDefinition source{
       .name = "events", .topic = "shop", .schema = source_schema({{"note", {TypeKind::kText}}}), .declared = 1};
   const PlanPtr events = named_leaf(PlanNode::Kind::kSource, source.schema, "events");
   const PlanPtr notes = map(events, nullptr, {column(events, 0)});
   const PlanPtr pairs = join(notes, notes, {}, false, false);
   const PlanPtr input = named_leaf(PlanNode::Kind::kView, pairs->schema, "pairs");
-  return at.add_views(
-      source, {{"pairs", pairs, {}}, {"firsts", group(input, {column(input, 0)}, {aggregate("count", nullptr)}), {0}}},
-      {.memory_max = kLargeEpochMemory, .spill_max = UINT64_MAX, .reader_level = [reader_level] { return reader_level; }});
+  return at.add_views(source,
+                      {{"pairs", pairs, {}}, {"firsts", group(input, {column(input, 0)}, {aggregate("count", nullptr)}), {0}}},
+                      {.memory_max = kLargeEpochMemory, .spill_max = UINT64_MAX});
 }
 
 void produce_notes(JobReplicas& at) {
@@ -59,15 +59,6 @@ TEST(JobLargeEpochSim, is_atomic_across_takeovers) {
   EXPECT_TRUE(has_all_pairs(*owner));
   for (const Values& row : read_rows(reader.view(1))) EXPECT_EQ(text_of(row[1]), std::to_string(kLargeEpochSide));
   EXPECT_LT(reader.job->status().state_bytes, kLargeEpochMemory);
-}
-
-// Property: while an earlier release may read the log, the view stops at its limit. Fails if it writes parts.
-TEST(JobLargeEpochSim, needs_current_readers) {
-  JobReplicas at;
-  JobProcess& owner = at.own(add_pairs_job(at, 0));
-  produce_notes(at);
-  ASSERT_TRUE(at.wait_for_end(owner));
-  EXPECT_EQ(owner.code(), ErrorCode::kOutputTooLarge);
 }
 
 }  // namespace

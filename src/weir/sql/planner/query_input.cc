@@ -160,10 +160,6 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "system tables can only be used in ad hoc queries",
                           "join it when querying the view");
   }
-  if (!rules().has_hold_view && object->kind == ObjectKind::kSystemTable && object->name == kRetentionHoldsView) {
-    return text_.error_at(name.at, SqlState::kFeatureNotSupported,
-                          "weir.retention_holds cannot be used until all nodes of the cluster are upgraded");
-  }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;
   const PlanPtr& plan = stored_rows_of(*object);
@@ -182,8 +178,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                                : !object->parent.empty() ? name.text.substr(object->parent.size() + 1)
                                : object->kind == ObjectKind::kSystemTable && schema_end != std::string::npos
                                    ? name.text.substr(schema_end + 1)
-                               : rules().has_schemas ? std::string(name.bare())
-                                                     : name.text;
+                                   : std::string(name.bare());
   input.scope = Scope::of(relation, schema, input.query.visible);
   input.scope.schema = plan->schema;
   if (rules().has_tool_queries) mark_primary_key(*object, input.scope);
@@ -315,8 +310,6 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
       arrays.push_back(std::move(keys));
     }
   } else {  // a scalar function returns one row
-    if (from.has_ordinal && !rules().has_scalar_ordinality)
-      return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "WITH ORDINALITY requires a set-returning function");
     WEIR_TRY(array, binder.column_value(expr));
   }
   if (!clause_planner.is_empty()) {  // subqueries among the arguments

@@ -205,10 +205,8 @@ class MatchPlanner {
 }  // namespace
 
 Result<QueryPlanner::Input> QueryPlanner::plan_match(const MatchRecognizeClause& clause, const Input& input) {
-  if (!rules().has_row_patterns) {
-    return text_.error_at(clause.at, SqlState::kFeatureNotSupported, "MATCH_RECOGNIZE requires version 0.4 on all nodes",
-                          "finish the upgrade");
-  }
+  if (!rules().has_step_methods)  // the step has no general operator
+    return text_.error_at(clause.at, SqlState::kFeatureNotSupported, "MATCH_RECOGNIZE cannot be part of a plan of release 0.2.0");
   WEIR_CHECK(check_plan(text_, clause.at, *input.query.plan));
   WEIR_TRY(const PlanPtr plan, MatchPlanner(*this, clause, input.query.plan, input.scope).plan());
   const size_t width = plan->schema->fields.size();

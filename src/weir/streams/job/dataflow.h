@@ -76,8 +76,6 @@ class Dataflow : public MemoryConsumer, public ReplicatedResult {
 
   // Called before the first epoch if reading continues at `position` because of a gap. Its offsets may have been read before.
   virtual void on_repositioned(const Position& position) {}
-  // Called before the first epoch that may be held. From then on, every reader of the log knows the tables that this needs.
-  virtual void enable_cuts() {}
 
   // Returns true if this epoch has output for an external system, in which case the job fsyncs the epoch immediately.
   virtual bool has_unsynced_output() const { return false; }

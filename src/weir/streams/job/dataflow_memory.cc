@@ -73,7 +73,7 @@ void DataflowMemory::update() {
 }
 
 size_t DataflowMemory::epoch_limit() const {
-  if (spiller_ == nullptr || parts_ == nullptr || !parts_->has_current_readers()) return SIZE_MAX;
+  if (spiller_ == nullptr || parts_ == nullptr) return SIZE_MAX;
   const uint64_t limit = account_.limits().effective();
   uint64_t room = limit - std::min(limit, account_.bytes());
   if (MemoryBudget* const budget = account_.limits().budget) room = std::min(room, budget->available() / 2);

@@ -330,7 +330,9 @@ ReplicaStatus Job::replica_status() const {
   return state_->topic_log != nullptr ? state_->topic_log->topic_store().status() : ReplicaStatus();
 }
 
-bool Job::has_readers_of(uint64_t level) const { return state_->has_readers_of(level); }
+bool Job::has_previous_readers() const {
+  return state_->topic_log != nullptr && state_->options.has_previous_readers && state_->options.has_previous_readers();
+}
 
 JobStatus Job::status(std::string_view dataflow) const {
   JobStatus status = state_->status(/*reuses_totals=*/true);

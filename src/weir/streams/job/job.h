@@ -80,8 +80,8 @@ struct JobOptions {
   chain::LogTopic state_topic = {};
   bool keeps_only_results = false;  // the job only follows, and loads just the tables that readers see
 
-  // The lowest kEpochLogReaderLevel of the processes that may read `state_topic`. If empty, all have this program's level.
-  Callback<uint64_t> reader_level = {};
+  // Whether a process of the previous release may read `state_topic`. If empty, none does.
+  Callback<bool> has_previous_readers = {};
   SnapshotRetention* snapshots = nullptr;  // outlives the job; if null, snapshots never expire
   std::string spill_dir = {};              // an existing directory, for a job without `dir`
   Callback<bool> is_suspended = {};        // while it returns true, the job takes no input and begins no epoch
@@ -166,8 +166,8 @@ class Job {
   // Sink writers and dispatchers must have stopped.
   Task<Result<chain::LogTopic>> write_state_to(chain::LogTopic topic, client::Patience patience);
   ReplicaStatus replica_status() const;
-  // Whether every process that may take over the job can read state of this level; see JobOptions::reader_level.
-  bool has_readers_of(uint64_t level) const;
+  // Whether a process of the previous release may take over the job.
+  bool has_previous_readers() const;
 
   JobStatus status() const;
   // The positions of a durable epoch. If the last stored epoch is not durable yet, they may be those that an earlier call saw.

@@ -162,11 +162,6 @@ Result<bool> JobDataflows::spill_recovered_step() {
   return false;
 }
 
-void JobDataflows::enable_cuts() {
-  if (std::exchange(has_cuts_enabled_, true)) return;
-  for (const Member& member : members_) member.dataflow->enable_cuts();
-}
-
 void JobDataflows::cancel_spilling() {
   for (const Member& member : members_) member.memory->cancel_spilling();
 }

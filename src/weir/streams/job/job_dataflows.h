@@ -64,8 +64,6 @@ class JobDataflows {
   // See RecoverySpill.
   Result<bool> spill_recovered_step();
   void cancel_spilling();
-  // See Dataflow::enable_cuts(). Only the first call has an effect.
-  void enable_cuts();
   // Called after recovery has filled the tables.
   void on_restored();
   // Starts charging the dataflows to the memory budget. An epoch still running kStopGrace after `stop` is abandoned.
@@ -209,7 +207,6 @@ class JobDataflows {
   bool grace_period_expired_ = false;
   PartStore* parts_ = nullptr;
   bool is_interrupted_ = false;
-  bool has_cuts_enabled_ = false;
   bool is_stored_ = false;  // the job has a log
   std::shared_ptr<SnapshotPublisher> snapshots_;
   std::vector<Member> members_;

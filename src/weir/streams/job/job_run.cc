@@ -154,7 +154,6 @@ void Job::State::release_state() {
 }
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
-  if (has_current_readers()) dataflows.enable_cuts();
   Result<void> gathered = co_await read_records(stop);
   // The records that were read before the error are still processed.
   WEIR_CO_CHECK(co_await end_epoch(/*is_last=*/!gathered, stop));
@@ -263,7 +262,7 @@ Task<Result<void>> Job::State::end_epoch(bool is_last, runtime::StopToken stop) 
   feed.update();
   std::vector<StoredPosition> positions = feed.positions();
   Frontier next{frontier.epoch + 1, known_positions(positions), frontier.watermark, wall_us()};
-  next.is_held = input_control.end_input() && has_current_readers();
+  next.is_held = input_control.end_input();
   watermarks.advance(feed, now(), dataflows.progress(), next);
   is_woken = false;
   co_await dataflows.finish_epoch(&next);

@@ -101,10 +101,6 @@ struct Job::State final : PartStore {
   Task<void> process_taken();
   Task<Result<void>> end_epoch(bool is_last, runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
-  bool has_readers_of(uint64_t level) const {
-    return topic_log == nullptr || !options.reader_level || options.reader_level() >= level;
-  }
-  bool has_current_readers() const override { return has_readers_of(kLevelWithParts); }
   Task<bool> store_part(std::vector<Table*> changed, runtime::StopToken stop) override;
   // Retries while the disk is full. Returns false if `stop` has ended that.
   Task<Result<bool>> write_prepared(runtime::StopToken stop);

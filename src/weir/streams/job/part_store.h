@@ -13,8 +13,6 @@ namespace weir::streams {
 
 class PartStore {
  public:
-  // False while a process of an earlier release may read the log. It knows neither parts nor held output.
-  virtual bool has_current_readers() const = 0;
   // Takes the changes of `changed`. Returns false if they were not written; the epoch must then be abandoned.
   virtual runtime::Task<bool> store_part(std::vector<Table*> changed, runtime::StopToken stop) = 0;
 

@@ -22,12 +22,7 @@ namespace weir::streams {
 
 inline constexpr uint8_t kEpochLogFormat = 2;
 inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest format that can be read
-// The state levels that the members of a group announce. They do not change the format's number.
-inline constexpr uint64_t kLevelWithParts = 1;         // parts and held output
-inline constexpr uint64_t kLevelWithTakeovers = 2;     // continued dataflows and saved versions
-inline constexpr uint64_t kLevelWithRejectedRows = 3;  // a connector sink keeps rejected rows, and numbers appended ones
-inline constexpr uint64_t kEpochLogReaderLevel = kLevelWithRejectedRows;
-inline constexpr size_t kFrameHeaderBytes = 12;  // the length and the checksum of the body
+inline constexpr size_t kFrameHeaderBytes = 12;   // the length and the checksum of the body
 
 // Defines the numbers that the following frames use.
 struct LogCatalog {

@@ -215,8 +215,6 @@ Result<ExpressionPtr> Binder::cast_operand(const Expr& expr, const Type& type) {
 Result<ExpressionPtr> Binder::cast(const Expr& expr) {
   const Expr& operand = *expr.operands[0];
   const bool is_try = expr.is_try_cast();
-  if (is_try && !FunctionScope::current_rules().has_user_functions)
-    return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "TRY_CAST is not supported");
   if (!is_try && context_ != nullptr && !columnar::find_type_kind(expr.type.name) && expr.type.parameters.empty()) {
     WEIR_TRY(ExpressionPtr value, bind(operand));
     Result<ExpressionPtr> cast = context_->catalog_cast(value, expr.type.name + (expr.type.is_array ? "[]" : ""));

@@ -77,8 +77,7 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
   if (!callee && callee.error().code() == ErrorCode::kTopicAuthorizationFailed) return fail(callee.error());
   if (!callee) return text_.error_at(name.at, callee.error());
   const UserFunction* const function = *callee == nullptr ? nullptr : (*callee)->function.get();
-  if (!name.schema().empty() &&
-      (!scope->catalog().rules().has_schemas || (function == nullptr && !scope->catalog().has_schema(name.schema()))))
+  if (!name.schema().empty() && function == nullptr && !scope->catalog().has_schema(name.schema()))
     return text_.error_at(name.at, SqlState::kInvalidSchemaName, fmt::format("schema \"{}\" does not exist", name.schema()));
   const bool is_uuid = function == nullptr && name.text == "gen_random_uuid" && scope->catalog().rules().has_tool_queries;
   if (function == nullptr && ((name.text != "random" && !is_uuid) || !arguments.empty())) return nullptr;

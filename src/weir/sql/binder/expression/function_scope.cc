@@ -15,7 +15,6 @@ namespace weir::sql {
 namespace {
 
 constexpr uint32_t kRandomCallsMax = 5000;  // each becomes a column
-constexpr std::string_view kSha2Functions[] = {"sha224", "sha256", "sha384", "sha512"};
 
 constinit thread_local FunctionScope* innermost_function_scope = nullptr;
 
@@ -58,10 +57,6 @@ bool FunctionScope::may_call_random(const Expr& expr) const {
 }
 
 Result<ObjectPtr> FunctionScope::resolve(std::string_view name, const std::vector<ExpressionPtr>& arguments) {
-  if (!catalog_.rules().has_user_functions) {
-    if (!std::ranges::contains(kSha2Functions, name)) return nullptr;
-    return fail(SqlState::kUndefinedFunction, fmt::format("function {} does not exist", name));
-  }
   // The catalog of the caller may lack the functions that a body calls.
   std::vector<ObjectPtr> overloads = inlined_ == nullptr ? overloads_of(catalog_, name) : inlined_->callees;
   if (inlined_ != nullptr) std::erase_if(overloads, [&](const ObjectPtr& one) { return one->function->name != name; });

@@ -70,8 +70,8 @@ streams::IdleDefault idle_default_of(const Catalog& catalog);
 inline constexpr std::string_view kOnConflictOption = "on_conflict";
 inline constexpr std::string_view kPartitionByOption = "partition_by";
 
-// Sets the fields of these options. Returns whether the statement has any of them.
-Result<bool> bind_key_options(const SourceText& text, const CreateTableStatement& statement, TableConstraints& constraints);
+// Sets the fields of these options.
+Result<void> bind_key_options(const SourceText& text, const CreateTableStatement& statement, TableConstraints& constraints);
 
 // The number of leading key columns that partition_by names. 0 if the option is absent or invalid.
 size_t partition_by_count(const CreateTableStatement& statement);

@@ -25,11 +25,11 @@ size_t partition_by_count(const CreateTableStatement& statement) {
   return 0;
 }
 
-Result<bool> bind_key_options(const SourceText& text, const CreateTableStatement& statement, TableConstraints& constraints) {
+Result<void> bind_key_options(const SourceText& text, const CreateTableStatement& statement, TableConstraints& constraints) {
   const Option* const on_conflict = find_option(statement.options, kOnConflictOption);
   const Option* const partition_by = find_option(statement.options, kPartitionByOption);
   const Option* const any = on_conflict != nullptr ? on_conflict : partition_by;
-  if (any == nullptr) return false;
+  if (any == nullptr) return {};
   if (statement.key.empty()) {
     return text.error_at(any->name.at, SqlState::kInvalidTableDefinition,
                          fmt::format("parameter \"{}\" requires a primary key", any->name.text), "declare a PRIMARY KEY");
@@ -40,7 +40,7 @@ Result<bool> bind_key_options(const SourceText& text, const CreateTableStatement
       return invalid_option_value(text, *on_conflict, "expected replace or error");
   }
   constraints.partition_by = partition_by_count(statement);
-  if (partition_by == nullptr || constraints.partition_by > 0) return true;
+  if (partition_by == nullptr || constraints.partition_by > 0) return {};
   return invalid_option_value(text, *partition_by,
                               fmt::format("expected the leading columns of the primary key in their order, such as {}",
                                           print_string(print_name(statement.key.front().text))));

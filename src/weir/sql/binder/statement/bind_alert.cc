@@ -235,17 +235,6 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
   return others;
 }
 
-bool has_new_alert_syntax(const CreateAlertStatement& statement) {
-  const auto has_any = [](const std::vector<Option>& options, std::initializer_list<std::string_view> names) {
-    return std::ranges::any_of(options, [&](const Option& option) { return std::ranges::count(names, option.name.text) > 0; });
-  };
-  const auto has_url = [](const Option& argument) { return argument.value.text.contains("alert.url"); };
-  return has_any(statement.options, {"kind", "on_resolve", "panel", "remind_every"}) ||
-         std::ranges::any_of(statement.notifications, [&](const NotificationCall& call) {
-           return has_any(call.arguments, {"reply_to", "unsubscribe_url"}) || std::ranges::any_of(call.arguments, has_url);
-         });
-}
-
 }  // namespace
 
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema) {
@@ -264,8 +253,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   }
   columnar::ZoneContext zone = columnar::TimeZoneScope::current();
   WEIR_TRY(const std::vector<Option> state_options, bind_alert_options(text, statement.options, alert, zone.zone));
-  if (!context.catalog.rules().has_notify_existing && find_option(statement.options, "notify_existing") != nullptr)
-    return text.error_at(statement.name.at, SqlState::kFeatureNotSupported, "notify_existing requires all nodes to be upgraded");
   std::optional<columnar::TimeZoneScope> zone_scope;
   if (!zone.zone.is_utc()) zone_scope.emplace(zone);
   QueryPlanner planner(text, context.catalog);
@@ -293,7 +280,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   alert.backdates_table_loads = context.catalog.rules().backdates_table_loads;
   WEIR_CHECK(bind_notification_policy(text, statement, *object, alert));
   alert.object = std::move(object);
-  return Prepared{.tag = "CREATE ALERT", .what = std::move(alert), .has_new_syntax = has_new_alert_syntax(statement)};
+  return Prepared{.tag = "CREATE ALERT", .what = std::move(alert)};
 }
 
 }  // namespace weir::sql

@@ -77,7 +77,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const SilenceSt
     for (const columnar::Value& value : values) texts.insert(text_of(value));
     change.matches.emplace_back(column, std::vector<std::string>(texts.begin(), texts.end()));
   }
-  return Prepared{.tag = "ALTER ALERT", .what = std::move(change), .has_new_syntax = statement.withdraws};
+  return Prepared{.tag = "ALTER ALERT", .what = std::move(change)};
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const TestAlertStatement& statement) {

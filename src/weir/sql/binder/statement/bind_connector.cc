@@ -93,7 +93,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateCon
   if (!traits->has_tables) {
     WEIR_TRY(object, bind_topic_source(context, statement.source, prepared));
   }
-  prepared.has_new_syntax = traits->is_new;
   object->name = statement.name.text;
   object->text = text.at(context.at);
   options.trims_captured_chars = context.catalog.rules().trims_captured_chars;

@@ -331,8 +331,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateEnd
     warning = analyze_endpoint_query(context, endpoint);
   }
   object->endpoint = std::make_shared<const Endpoint>(std::move(endpoint));
-  return Prepared{
-      .tag = "CREATE ENDPOINT", .what = CreateEndpoint{std::move(object)}, .warning = std::move(warning), .has_new_syntax = true};
+  return Prepared{.tag = "CREATE ENDPOINT", .what = CreateEndpoint{std::move(object)}, .warning = std::move(warning)};
 }
 
 }  // namespace weir::sql

@@ -146,8 +146,6 @@ Result<void> check_function_name(const StatementContext& context, const CreateFu
 
 Result<Prepared> bind_statement(const StatementContext& context, const CreateFunctionStatement& statement) {
   const SourceText& text = context.text;
-  if (!context.catalog.rules().has_user_functions)
-    return text.error_at(statement.name.at, SqlState::kFeatureNotSupported, "CREATE FUNCTION is not supported");
   const auto function = std::make_shared<UserFunction>();
   function->name = without_parameter_types(statement.name.text);
   function->body_text = statement.body.text;

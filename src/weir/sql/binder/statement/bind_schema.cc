@@ -43,8 +43,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSch
     if (statement.if_not_exists) return Prepared{"CREATE SCHEMA", DropObjects{}, true};
     return context.text.error_at(name.at, SqlState::kDuplicateSchema, fmt::format("schema \"{}\" already exists", name.text));
   }
-  if (!context.catalog.rules().has_schemas)
-    return context.text.error_at(name.at, SqlState::kFeatureNotSupported, "schemas require all nodes to be upgraded");
   WEIR_CHECK(check_schema_name(context, name));
   auto schema = std::make_shared<Object>();
   schema->kind = ObjectKind::kSchema;

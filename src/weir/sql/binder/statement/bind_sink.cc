@@ -67,10 +67,6 @@ Result<void> derive_sink_key(const StatementContext& context, Span at, const Obj
 
 Result<void> set_named_sink_key(const StatementContext& context, const Option& option, const Object& object, Query& query) {
   const SourceText& text = context.text;
-  if (!context.catalog.rules().has_named_sink_keys) {
-    return text.error_at(option.name.at, SqlState::kFeatureNotSupported, "parameter \"key\" is not supported by all nodes",
-                         "finish the upgrade first");
-  }
   if (!object.is_append_only) {
     return text.error_at(option.name.at, SqlState::kInvalidObjectDefinition, "parameter \"key\" requires an append-only query",
                          "remove it to use the key of the query's rows, or add EMIT ON WINDOW CLOSE");
@@ -218,10 +214,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   const Option* const on_delete = find_option(statement.options, "on_delete");
   WEIR_CHECK(bind_on_delete(context, on_delete, result));
   if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
-  const auto is_header = [](const Option& option) { return option.name.text.starts_with("catalog_header_"); };
-  const bool has_new_syntax = on_delete != nullptr || (connector != nullptr && !connector->stores_progress()) ||
-                              std::ranges::any_of(statement.options, is_header);
-  return Prepared{.tag = "CREATE SINK", .what = std::move(result), .has_new_syntax = has_new_syntax};
+  return Prepared{.tag = "CREATE SINK", .what = std::move(result)};
 }
 
 }  // namespace weir::sql

@@ -135,7 +135,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
 
   auto constraints = std::make_shared<TableConstraints>();
   constraints->partitions = std::max(where.partitions, 0);
-  WEIR_TRY(const bool has_key_options, bind_key_options(text, statement, *constraints));
+  WEIR_CHECK(bind_key_options(text, statement, *constraints));
   for (size_t i = 0; i < source.declared; ++i) {
     const ColumnDeclaration& column = statement.columns[i];
     constraints->required.push_back(column.is_not_null || std::ranges::find(source.key, i) != source.key.end());
@@ -167,7 +167,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   WEIR_TRY(object->resolution, find_declared_fields(context, statement.name.at, source));
   name_table_columns(columns, *object);
   table.object = std::move(object);
-  return Prepared{.tag = "CREATE TABLE", .what = std::move(table), .has_new_syntax = has_key_options};
+  return Prepared{.tag = "CREATE TABLE", .what = std::move(table)};
 }
 
 }  // namespace weir::sql

@@ -67,17 +67,10 @@ Result<ObjectPtr> plan_reader_view(const SourceText& reader, Span at, const Cata
   return object_of(*bound);
 }
 
-bool lacks_from_clause(const Select& query) {
-  const Relation& from = query.from;
-  if (query.parts.empty() && query.rows.empty()) return from.name.text.empty() && !from.query && !from.function && !from.join;
-  return std::ranges::any_of(query.parts, [](const SetPart& part) { return lacks_from_clause(*part.query); });
-}
-
 }  // namespace
 
 Result<Prepared> bind_plain_view(const StatementContext& context, const CreateViewStatement& statement) {
   Result<Prepared> bound = statement.clock_error ? fail(*statement.clock_error) : bind_view_definition(context, statement);
-  if (bound) bound->has_new_syntax = lacks_from_clause(statement.query);
   FunctionScope* const outer = FunctionScope::current();
   if (outer == nullptr || !context.catalog.rules().has_reader_views || (bound && bound->is_skipped)) return bound;
   auto view = std::make_shared<ReaderView>();
