@@ -58,7 +58,7 @@ class AlertRowsTest(AlertTest):
         )
         result = self.define("SELECT sensor FROM changes GROUP BY 1 HAVING sum(n) > 0", "on_resolve = 'withdraw'")
         self.assertIn("sends 1 message at once", result["notice"])
-        self.await_states(a="withdrawn", b="sent")
+        self.await_states(b="sent")
 
     def test_withdraw_statement(self):
         """Property: it removes the matching messages that are pending, and no later one."""

@@ -55,7 +55,8 @@ class BacktestTest(NodeTest):
         # Event time then passes every timer, and no further timer can expire while the test runs.
         lines += [reading(sensor, 20, begin + 600) for sensor in "abcd"] + [reading(None, None, begin + 900)]
         node.produce_lines("readings", lines)
-        node.sql(";".join([SOURCE, LATEST, *(f"CREATE ALERT {name} AS {text}" for name, text in ALERTS.items())]))
+        alerts = [f"CREATE ALERT {name} WITH (history = 'fire') AS {text}" for name, text in ALERTS.items()]
+        node.sql(";".join([SOURCE, LATEST, *alerts]))
 
         expected = []
         for name, text in ALERTS.items():

@@ -163,6 +163,7 @@ void AlertDataflow::on_restored() {
   graph_.on_restored();
   clock_.on_restored(tick_);
   inheritance_.on_restored();
+  catch_up_.on_restored();
   notifier_.on_restored();
   update_progress(false);
   outbox_.on_restored();
@@ -201,6 +202,8 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
   if (tick_ == streams::kNoTime) loads_.observe(input, rows);
+  if (catch_up_.awaits_sources() && !is_view(input))
+    catch_up_.observe(*rows.columns[TickRows::hidden_column(inputs_[input], streams::HiddenColumn::kTimestamp)], rows.rows);
   // A view may be computed from the same cut as a table, and in held epochs either may come first. The changes of a view have no
   // event time, so a table in which they are looked up must keep its place among them too.
   const auto keeps_order = [&](const streams::SourceDefinition& source) {
@@ -298,15 +301,22 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   return Step::kDone;
 }
 
+void AlertDataflow::catch_up(TimestampUs time) {
+  // With the wall clock, the first tick has all of that input anyway.
+  if (tracker_.stores_rows() && !follows_wall_clock()) catch_up_.begin(time, rows_.deferred_rows() > 0 || !cut_rows_.is_empty());
+}
+
+// The first tick takes the loads of tables, whose own times would prolong the period.
 void AlertDataflow::update_catch_up(const Frontier& at) {
-  if (tick_ == streams::kNoTime || !catch_up_.awaits_tables(until_) || !loads_.have_caught_up(at) || !cut_rows_.is_empty())
-    return;
-  catch_up_.on_tables_read(std::max(until_, rows_.last_keyed_tick().value_or(until_)));
+  if (catch_up_.awaits_sources() && tick_ != streams::kNoTime && loads_.have_caught_up(at) && cut_rows_.is_empty())
+    catch_up_.on_caught_up(std::max(until_, rows_.last_deferred_tick().value_or(until_)));
+  catch_up_.expire(until_);
 }
 
 void AlertDataflow::begin_epoch(const Frontier& at) {
   is_finishing_epoch_ = true;
   previous_until_ = until_;
+  if (catch_up_.awaits_sources() && !catch_up_.has_old_rows() && loads_.have_caught_up(at)) catch_up_.on_caught_up(until_);
   if (has_event_time_) loads_.follows_wall_clock() ? advance_wall_clock(at) : advance_event_time(at);
   stage_ = has_event_time_ ? Stage::kOrder : Stage::kPlanTicks;
 }

@@ -7,6 +7,7 @@
 // Invariants:
 // - Rows are processed in event time order, one second at a time (tick.h). The same records give the same firings with the same
 //   IDs, however they are divided into epochs and however often they are replayed.
+//   An exception is the input that is older than the alert (catch_up.h).
 // - A firing is due when event time has passed its delay in all partitions, not by the wall clock, so a canceling record that is
 //   still in transit is taken into account.
 // - A firing that was due more than kLateMaxUs before the epoch that detected it is listed as missed and not sent, so replays
@@ -60,8 +61,11 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   // Dispatcher until the predecessor has been removed permanently.
   void inherit(const AlertDataflow& predecessor);
 
-  // The job omits the rows of tables that were replaced before `time`. Must be called before the first epoch.
-  void omit_replaced_rows(TimestampUs time) { catch_up_.begin(time); }
+  // Fires only for the rows that exist once the records from before `time` have been read. Call it before the first epoch.
+  void catch_up(TimestampUs time);
+  // Whether it has reached any event time, also before a restart.
+  bool has_started() const { return until_ != streams::kNoTime; }
+  bool has_predecessor() const { return inheritance_.generation() > 0; }
 
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
   std::vector<Firing> firings(size_t limit, const FiringFilter& filter = {}) const { return firings_.newest(limit, filter); }
@@ -201,7 +205,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   TableLoads loads_{definition_, inputs_, metadata_};
   ExistingRows existing_{definition_, metadata_};
   Inheritance inheritance_;
-  CatchUp catch_up_;
+  CatchUp catch_up_{metadata_};
   EvidenceStore evidence_;
   FiringStore firings_;
   Outbox outbox_;

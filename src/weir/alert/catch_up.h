@@ -1,39 +1,45 @@
-// The period in which an alert reads tables without their replaced rows (streams/source/superseded_scan.h). A row is then missing
-// until the time of its last version, so the plan passes through states that never existed. No timer expires in that period, and
-// a row that comes and goes within it leaves no trace.
+// The period in which an alert reads the input that is older than itself. It fires only for the rows that exist at the end: no
+// timer expires before, and a row that comes and goes leaves no trace.
 //
-// Owner: AlertDataflow. Performs no I/O, and stores nothing: the job begins the period again at each start.
+// Those earlier states need not have existed. A job omits the replaced rows of a table (streams/source/superseded_scan.h), so a
+// row is missing until the time of its last version.
+//
+// Owner: AlertDataflow. Performs no I/O.
 #pragma once
 
-#include <algorithm>
-
 #include "weir/alert/tick.h"
-#include "weir/base/assert.h"
+#include "weir/columnar/batch.h"
 #include "weir/streams/frontier.h"
+#include "weir/streams/state/table.h"
 
 namespace weir::alert {
 
 class CatchUp {
  public:
-  // The rows that were replaced before the wall clock time `time` are omitted.
-  void begin(TimestampUs time) {
-    end_ = tick_of(time);
-    has_read_tables_ = false;
-  }
-  // The first tick that has the last version of each row, or streams::kNoTime.
+  // `metadata` must outlive this object.
+  explicit CatchUp(streams::Table& metadata) : metadata_(metadata) {}
+
+  // The records that were written before the wall clock time `time` are old. `has_rows`: some may have been read already.
+  void begin(TimestampUs time, bool has_rows);
+  void on_restored();
+  // The first tick that has all old records, or streams::kNoTime.
   TimestampUs end() const { return end_; }
 
-  // Event time can stay far behind the wall clock, so the period also ends with the tables' last row.
-  bool awaits_tables(TimestampUs event_time) const { return event_time < end_ && !has_read_tables_; }
-  void on_tables_read(TimestampUs last_tick) {
-    WEIR_ASSERT(!has_read_tables_, end_);
-    has_read_tables_ = true;
-    end_ = std::min(end_, last_tick);
-  }
+  // Event time can stay far behind the wall clock, so the period also ends with the last row that has been read by the time
+  // that the sources have caught up. These three are called until then.
+  bool awaits_sources() const { return awaits_sources_; }
+  void observe(const columnar::Column& timestamps, uint32_t rows);
+  bool has_old_rows() const { return has_old_rows_; }
+  void on_caught_up(TimestampUs last_tick);
+  // Called when all ticks up to `time` have been processed.
+  void expire(TimestampUs time);
 
  private:
+  streams::Table& metadata_;
+  TimestampUs old_before_ = streams::kNoTime;
   TimestampUs end_ = streams::kNoTime;
-  bool has_read_tables_ = false;
+  bool awaits_sources_ = false;
+  bool has_old_rows_ = false;
 };
 
 }  // namespace weir::alert

@@ -45,6 +45,7 @@ struct Definition {
   std::string text;                         // the statement as written
   NotificationPolicy policy = {};
   bool skips_history = false;          // of the records from before the start, only rows that still exist then fire
+  bool fires_history = false;          // it does not catch up first (catch_up.h), unless it reads a table
   bool notifies_existing = true;       // existing_rows.h
   bool backdates_table_loads = false;  // table_loads.h
   int64_t built_us = 0;                // the time of the statement that started its state; 0 if unknown

@@ -171,16 +171,13 @@ std::optional<TimestampUs> TickRows::first_deferred_tick() const {
   return first != streams::kNoTime && first < INT64_MAX - kTickUs ? std::optional(tick_of(first)) : std::nullopt;
 }
 
-std::optional<TimestampUs> TickRows::last_keyed_tick() const {
+std::optional<TimestampUs> TickRows::last_deferred_tick() const {
   std::optional<TimestampUs> last;
-  const auto note = [&](size_t input, TimestampUs time) {
-    if (!sources_[input].key.empty()) last = std::max(last.value_or(time), time);
-  };
-  for (const RowPosition& row : later_) note(batches_[row.batch].input, row.time);
   deferred_.scan({}, [&](std::string_view key, std::string_view) {
-    note(static_cast<uint8_t>(key[kTimeBytes]), time_of(key));
+    last = time_of(key);
     return true;
   });
+  for (const RowPosition& row : later_) last = std::max(last.value_or(row.time), row.time);
   return last.transform([](TimestampUs time) { return tick_of(std::min(time, INT64_MAX - kTickUs)); });
 }
 

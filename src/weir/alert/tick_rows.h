@@ -70,8 +70,8 @@ class TickRows {
   size_t deferred_rows() const { return deferred_.size() + later_.size(); }
   // The tick of the earliest of those.
   std::optional<TimestampUs> first_deferred_tick() const;
-  // The tick of the latest one that belongs to a keyed source. Reads all of them.
-  std::optional<TimestampUs> last_keyed_tick() const;
+  // The same for the latest. Reads all of them.
+  std::optional<TimestampUs> last_deferred_tick() const;
   streams::Table& table() { return deferred_; }
 
  private:

@@ -58,6 +58,7 @@ struct CreateAlert {
   int64_t group_wait_us = 0;          // 0 without grouping
   int64_t hourly_limit = 0;           // 0 for no limit
   bool skips_history = false;
+  bool fires_history = false;
   bool notifies_existing = true;
   bool backdates_table_loads = false;
   std::string time_zone = {};  // of its messages; empty for UTC

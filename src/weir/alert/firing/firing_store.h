@@ -45,6 +45,7 @@ class FiringStore {
   // Returns the firings that have a kept message and no pending one.
   std::vector<FiringKey> failed_keys() const;
   size_t waiting_count() const { return waiting_.size(); }
+  bool keeps_failed_messages() const { return failed_.size() > 0; }
   size_t pending_count() const { return pending_.size(); }
   // The size of all records that put() has stored, as a measure of work.
   uint64_t written_bytes() const { return written_bytes_; }

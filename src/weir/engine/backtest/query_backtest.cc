@@ -425,7 +425,8 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
   state->alert.observe(count);
   state->alert.miss_old_firings();
   const Names tables = current_row_topics({dataflow, 1});
-  if (!tables.empty()) state->alert.omit_replaced_rows(statement.now);  // as the alert's job will
+  const bool catches_up = !tables.empty() || !std::get<alert::Definition>(dataflow->definition).fires_history;
+  if (catches_up) state->alert.catch_up(statement.now);  // as the alert's job will
   const client::Patience patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
   WEIR_CO_TRY(const bool has_input, co_await inspect_start_sources(&context_.cluster, state.get(), patience));
   for (const streams::ViewLayout& view : dataflow->views)
@@ -439,7 +440,7 @@ Task<Result<StartCount>> Backtests::count_start(const DataflowDefinition* datafl
     WEIR_CO_CHECK(co_await replay_backtest_records(&context_, &query, state.get()));
   }
   const bool follows_wall_clock = state->alert.table_loads().follows_wall_clock();
-  if (follows_wall_clock || (!tables.empty() && state->clock.has_records())) {
+  if (follows_wall_clock || (catches_up && state->clock.has_records())) {
     streams::Frontier at = state->next_epoch(follows_wall_clock ? statement.now : alert::tick_of(state->clock.newest()));
     at.inputs.resize(state->alert.inputs().size());  // they have all been read
     state->add({.at = std::move(at), .has_backtest_time = true});

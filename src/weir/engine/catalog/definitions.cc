@@ -144,6 +144,7 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
       .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit, made.time_zone,
                  made.withdraws_on_resolve, made.reminder_us},
       .skips_history = made.skips_history && made.notifies_existing,
+      .fires_history = made.fires_history,
       .notifies_existing = made.notifies_existing,
       .backdates_table_loads = made.backdates_table_loads,
   };

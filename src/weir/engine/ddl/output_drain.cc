@@ -46,6 +46,7 @@ Drain drain_of(const DeploymentStatus& deployment, const std::string& name, cons
   if (report->connector) return drain_of_sink(*report->connector, goal);
   const streams::JobStatus& status = report->status;
   if (goal.is_dropped) {
+    if (report->keeps_failed_messages) return Drain::kBlocked;
     if (report->unsent == 0 || report->lacks_mail_server) return Drain::kDone;
     return report->is_stopped || status.failing_since_ms != 0 ? Drain::kBlocked : Drain::kRunning;
   }
@@ -156,7 +157,8 @@ Task<Result<void>> drain_dropped_output(EngineContext* context, CurrentReads dep
       SqlState::kObjectNotInPrerequisiteState,
       fmt::format("cannot drop or replace {} \"{}\", because its receiver has yet to accept {}", is_sink ? "sink" : "alert", name,
                   is_sink ? "rows" : "messages"),
-      fmt::format("Try again later, or correct its options with CREATE OR REPLACE. To discard them, run DROP {} {} FORCE.",
+      fmt::format("Try again later, or correct its options with CREATE OR REPLACE and run RESEND. To discard them, run "
+                  "DROP {} {} FORCE.",
                   is_sink ? "SINK" : "ALERT", sql::print_name(name))));
 }
 

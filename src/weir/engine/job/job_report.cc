@@ -136,7 +136,7 @@ class ReportCoder {
     list(object.status.input_warnings);
     list(object.edit_offsets);
     numbers(object.status.failing_since_ms, object.failed_notifications.count, object.failed_notifications.last_failure_us);
-    numbers(object.lacks_mail_server);
+    numbers(object.lacks_mail_server, object.keeps_failed_messages);
   }
   void code(JobReport& report) {
     numbers(report.is_running, report.applied_revision, report.standby_lag, report.answered_request, report.is_topic_lost);
@@ -185,16 +185,18 @@ const ObjectReport* JobReport::object(std::string_view name) const {
 }
 
 ObjectReport report_of(const RunningJob& job, std::string_view name) {
-  ObjectReport report{.name = std::string(name),
-                      .status = job.status(name),
-                      .is_open = job.is_open(),
-                      .is_paused = job.is_paused(),
-                      .is_stopped = job.stop_reason(name).has_value(),
-                      .failure_mentions_pause = job.reason_mentions_pause(name),
-                      .has_caught_up = job.has_caught_up(name),
-                      .lacks_mail_server = job.lacks_mail_server(name),
-                      .connector = job.connector_sink_status(name),
-                      .failed_notifications = job.failed_notifications(name)};
+  ObjectReport report{
+      .name = std::string(name),
+      .status = job.status(name),
+      .is_open = job.is_open(),
+      .is_paused = job.is_paused(),
+      .is_stopped = job.stop_reason(name).has_value(),
+      .failure_mentions_pause = job.reason_mentions_pause(name),
+      .has_caught_up = job.has_caught_up(name),
+      .lacks_mail_server = job.lacks_mail_server(name),
+      .keeps_failed_messages = job.alert(name) != nullptr && job.alert(name)->firing_store().keeps_failed_messages(),
+      .connector = job.connector_sink_status(name),
+      .failed_notifications = job.failed_notifications(name)};
   if (job.is_open()) report.statistics = statistics_with_copies(job, name);
   if (job.is_open()) report.edit_offsets = job.job().dataflow_status(name).edit_offsets;
   if (const streams::View* const view = job.view(name)) {

@@ -28,6 +28,7 @@ struct ObjectReport {
   bool has_caught_up = false;
   bool writes_dead_letters = false;
   bool lacks_mail_server = false;
+  bool keeps_failed_messages = false;  // for RESEND
   uint64_t rows = 0;
   uint64_t unsent = 0;
   // Of a view: the epoch that last changed a row, and the one that had done so when the view caught up.

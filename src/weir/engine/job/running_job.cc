@@ -148,7 +148,7 @@ void RunningJob::follow_recoveries() {
 }
 
 // No output or reader gets the rows that were replaced before the job was built, or while a permission was missing.
-void RunningJob::omit_superseded_records() {
+Names RunningJob::omit_superseded_records() {
   Names omitting;
   for (const std::string& topic : current_row_topics(spec_.dataflows)) {
     const auto built = std::ranges::find(spec_.history.table_ends, topic, &TopicOffsets::topic);
@@ -161,12 +161,20 @@ void RunningJob::omit_superseded_records() {
       job_->omit_superseded_records(topic, {built->id, streams::EndOffsets(std::from_range, offsets)});
     }
   }
+  return omitting;
+}
+
+void RunningJob::catch_up_alerts(const Names& omitting) {
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
-    const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition);
-    const auto is_omitting = [&](const streams::SourceDefinition& source) { return omitting.contains(source.topic); };
-    if (alert == nullptr || std::ranges::none_of(dataflow.sources, is_omitting)) continue;
-    const int64_t omitted_before_us = spec_.was_unauthorized ? context_.env.clock.wall_ms() * 1000 : alert->built_us;
-    dataflow_named(alerts_, dataflow.name)->omit_replaced_rows(omitted_before_us);
+    alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name);
+    if (alert == nullptr) continue;
+    const auto& definition = std::get<alert::Definition>(dataflow.definition);
+    const bool lacks_rows = std::ranges::any_of(
+        dataflow.sources, [&](const streams::SourceDefinition& source) { return omitting.contains(source.topic); });
+    if (lacks_rows && spec_.was_unauthorized)
+      alert->catch_up(context_.env.clock.wall_ms() * 1000);
+    else if (!alert->has_started() && (lacks_rows || (!definition.fires_history && !alert->has_predecessor())))
+      alert->catch_up(definition.built_us);
   }
 }
 
@@ -178,7 +186,7 @@ void RunningJob::start() {
   is_started_ = true;
   for (const TopicOffsets& first : first_offsets_of(spec_, context_.connectors.recoveries()))
     job_->set_first_offsets(first.topic, first.id, first.offsets);
-  omit_superseded_records();
+  catch_up_alerts(omit_superseded_records());
   job_->set_resume_requests(spec_.resumes);
   for (const auto& [name, request] : spec_.resumes) {
     if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) sink->set_resume_id(request.id);

@@ -140,7 +140,9 @@ class RunningJob {
  private:
   static Task<void> run_job(RunningJob* self);
   bool may_lack_permissions() const;
-  void omit_superseded_records();
+  // Returns the topics that it applies to.
+  Names omit_superseded_records();
+  void catch_up_alerts(const Names& omitting);
   void follow_recoveries();
   void on_published();
   void update_caught_up();

@@ -226,6 +226,7 @@ Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std
                              "supported values: true, false");
     } else if (name == "history") {
       WEIR_TRY(alert.skips_history, bind_alert_choice(text, option, "fire", "skip"));
+      alert.fires_history = !alert.skips_history;
     } else {
       return unrecognized_option(text, option,
                                  suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history",
