@@ -156,7 +156,8 @@ endfunction()
 weir_add_release(0.4.0 2557503381ba)
 weir_add_release(0.5.0 415e88dc3906)
 weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed
-  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 WEIR_OLDER=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED "release_0.5.0\\;release_0.4.0")
+  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 WEIR_OLDER=${releases}/0.4.0)
+set_tests_properties(failover_mixed_releases PROPERTIES FIXTURES_REQUIRED "release_0.5.0;release_0.4.0")
 weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.5.0 PROPERTIES FIXTURES_REQUIRED release_0.5.0
   COMMAND ${here}/cluster/run --no-skips --only rolling_upgrade)
 

@@ -56,16 +56,20 @@ class MixedReleasesTest(ClusterTest):
         self.expect(lambda: (len(cluster.mail.messages), len(cluster[0].sink_records("copied"))), (2, 20))
         cluster[0].command("topic", "delete-records", "events", "--before", "end")
         cluster[0].query(total_view("unused"))
+        file = cluster.work / "loaded.sql"
+        file.write_text(total_view("loaded"))
+        cluster[0].command("sql", "load", file)
 
         load = Load(cluster, 20)
         self.addCleanup(load.process.kill)
         load.start()
-        replace = total_view("total").replace("CREATE", "CREATE OR REPLACE")
+        edit = total_view("total").replace("CREATE", "CREATE OR REPLACE").replace("sum(n)", "max(n)")
         for node in cluster.members[:2]:
             self.upgrade(node)
-            for statement in (total_view("other"), replace.replace("sum(n)", "max(n)"), "CREATE TABLE t (id int)"):
+            for statement in (total_view("other"), edit, "CREATE TABLE t (id int)"):
                 self.assertRaisesRegex(Failure, "yet to be upgraded", node.query, statement)
-            node.query(replace, "ALTER SINK copied PAUSE", "ALTER SINK copied RESUME", "DROP MATERIALIZED VIEW IF EXISTS unused")
+            node.command("sql", "load", file)
+            node.query("ALTER SINK copied PAUSE", "ALTER SINK copied RESUME", "DROP MATERIALIZED VIEW IF EXISTS unused")
         self.upgrade(cluster[2])
         self.expect(lambda: cluster[0].psql("CREATE TABLE t (id int)").returncode, 0)
         load.stopping.set()

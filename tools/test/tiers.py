@@ -26,7 +26,7 @@ SWITCHES = {
     "WEIR_LONG": r"\b(IS_LONG|WEIR_LONG)\b",
     "WEIR_ROBUST_ROUNDS": r"\brounds\((\d|k[A-Z])",
     "WEIR_PREVIOUS": r"\bWEIR_PREVIOUS\b",
-    "WEIR_PREVIOUS_PLANNER": r"\bWEIR_PREVIOUS_PLANNER\b",
+    "WEIR_OLDER": r"\bWEIR_OLDER\b",
 }
 SWITCH_DEFINITIONS = Path("tests/support/node.py")
 WEB_RUNNER = Path("tests/web/run")
