@@ -1,6 +1,6 @@
 // Runs consecutive transactions with Kafka's producer, each open for the same time:
 //
-//   tests/peers/kafka source tests/bench/Commits.java HOST:PORT TOPIC SECONDS RECORDS_A_SECOND RECORD_BYTES MILLISECONDS
+//   tests/support/peers/kafka source tests/bench/Commits.java HOST:PORT TOPIC SECONDS RECORDS_A_SECOND RECORD_BYTES MILLISECONDS
 //
 // Prints one line after the warm-up and one at the end, so that the caller can sample the broker's CPU time at both points. The
 // second line has the number of transactions and the latency of commitTransaction. It then waits for the end of its input.

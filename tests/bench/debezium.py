@@ -10,7 +10,7 @@ from support.ports import free_ports
 from support.postgres import Postgres
 
 VERSION = "3.8.0.Final"
-PEER = Path(__file__).resolve().parents[1] / "peers/kafka"
+PEER = Path(__file__).resolve().parents[1] / "support/peers/kafka"
 # The defaults of Kafka's connect-standalone.sh.
 JVM_OPTIONS = ["-Xms256M", "-Xmx2G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"]
 JSON_CONVERTER = "org.apache.kafka.connect.json.JsonConverter"

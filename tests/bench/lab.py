@@ -15,7 +15,7 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
-sys.path.insert(0, os.path.join(ROOT, "tests", "compat"))
+sys.path.insert(0, os.path.join(ROOT, "tests", "broker", "compat"))
 
 import harness  # noqa: E402
 import wire  # noqa: E402

@@ -11,7 +11,7 @@ from .downloads import install_once
 from .ports import free_ports, is_listening
 from .server import ROOT, Server
 
-POM = ROOT / "tests/peers/iceberg/pom.xml"
+POM = ROOT / "tests/support/peers/iceberg/pom.xml"
 # These options minimize the CPU time of a short run.
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms128m", "-Xmx512m"]
 

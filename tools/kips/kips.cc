@@ -137,7 +137,7 @@ std::string page(const std::vector<Row>& rows) {
       "are not listed. Those libraries run against Weir unchanged (see `streams_*`, `connect_*` and `mirror_*` in\n"
       "[compatibility](compatibility.md)).\n\n"
       "*Supported* and *partial* KIPs name the tests that cover them. A name with a dot is a unit test, and one that starts with `cli:` is\n"
-      "a command-line check. Those that start with `test_` are in `tests/tier`.\n"
+      "a command-line check. Those that start with `test_` are in `tests/broker/tier`.\n"
       "The others are cases of `./dev compat`, which also runs against Apache Kafka, or of `./dev cluster`.\n"
       "*Not yet* means that a KIP is not implemented, or is implemented but has no test.\n\n"
       "This page is generated from `tools/kips/kips.txt` by `build/release/weir_kips . > docs/kips.md`. A test keeps it current and\n"

@@ -27,7 +27,7 @@ struct Row {
 // Names of the tests that the tree has, each as a row may call it.
 using Tests = std::set<std::string, std::less<>>;
 
-// Adds the tests that `text`, the file at `path`, defines: cases of Python files, macros of C++ files, checks of tests/cli/run.
+// Adds the tests that `text`, the file at `path`, defines: cases of Python files, macros of C++ files, checks of tests/console/cli/run.
 void find_tests(std::string_view path, std::string_view text, Tests& tests);
 
 // Reads the table. Each fault is a sentence "kips.txt:LINE: what is wrong: what to do" in `faults`.

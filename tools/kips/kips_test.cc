@@ -12,10 +12,10 @@ using ::testing::IsEmpty;
 
 Tests some_tests() {
   Tests tests;
-  find_tests("tests/compat/cases_x.py",
+  find_tests("tests/broker/compat/cases_x.py",
              "@case(limit=3)\ndef groups_one(t):\n  pass\n\ndef helper(t):\n\n@case()\n@on_kafka_side\ndef groups_two(t):\n", tests);
   find_tests("src/weir/x/log_test.cc", "TEST(Log, truncates) {\nTEST_F(DiskTest, locks_end) {\n// TEST(Log, not_this)\n", tests);
-  find_tests("tests/cli/run", "says \"help of adopt\" 0 \"--check\" -- weir\n  says \"inner\" 0\n", tests);
+  find_tests("tests/console/cli/run", "says \"help of adopt\" 0 \"--check\" -- weir\n  says \"inner\" 0\n", tests);
   return tests;
 }
 

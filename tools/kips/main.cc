@@ -24,7 +24,7 @@ Tests tests_of(const fs::path& root) {
       const std::string path = entry.path().string();
       const bool is_case = entry.path().extension() == ".py" &&
                            (entry.path().filename().string().starts_with("cases_") || path.contains("/test_"));
-      if (path.ends_with("_test.cc") || is_case || path.ends_with("tests/cli/run")) find_tests(path, read(entry.path()), tests);
+      if (path.ends_with("_test.cc") || is_case || path.ends_with("tests/console/cli/run")) find_tests(path, read(entry.path()), tests);
     }
   }
   return tests;

@@ -42,12 +42,16 @@ class TiersTest(unittest.TestCase):
             self.assertIn(finding, done.stdout)
 
     def test_cases_and_their_long_forms(self) -> None:
-        self.write("tests/cluster/run", RUNNER, 0o755)
-        self.register("tests/cluster/run --smoke")
-        self.expect("cases of tests/cluster/run: 1 of 2 in no tier\n    second", "long forms of tests/cluster/run: 2 of 2")
-        self.register("tests/cluster/run --slice 2/2")
-        self.expect("cases of tests/cluster/run: 0 of 2", "long forms of tests/cluster/run: 1 of 2", "run --slice 1/2")
-        self.register("tests/cluster/run --slice 1/2")
+        self.write("tests/broker/cluster/run", RUNNER, 0o755)
+        self.register("tests/broker/cluster/run --smoke")
+        self.expect(
+            "cases of tests/broker/cluster/run: 1 of 2 in no tier\n    second", "long forms of tests/broker/cluster/run: 2 of 2"
+        )
+        self.register("tests/broker/cluster/run --slice 2/2")
+        self.expect(
+            "cases of tests/broker/cluster/run: 0 of 2", "long forms of tests/broker/cluster/run: 1 of 2", "run --slice 1/2"
+        )
+        self.register("tests/broker/cluster/run --slice 1/2")
         self.expect()
 
     def test_files_and_their_long_forms(self) -> None:
@@ -64,3 +68,12 @@ class TiersTest(unittest.TestCase):
         self.register("python3 tests/a/test_a.py", "WEIR_LONG=1")
         self.register("build/weir_base_test", "WEIR_LONG=1")
         self.expect()
+
+    def test_a_path_selects_its_tests(self) -> None:
+        for name in ("a/test_a.py", "a/test_b.py", "ab/test_c.py"):
+            self.write(f"tests/{name}", "")
+            self.register(f"python3 tests/{name}")
+        for path, expected in {"tests/a": "^(t1|t2)$", "tests/a/test_b.py": "^(t2)$", "tests/b": ""}.items():
+            command: list[str | Path] = [sys.executable, HERE / "select_path.py", "build", path]
+            done = subprocess.run(command, cwd=self.root, capture_output=True, text=True, check=False)
+            self.assertEqual((done.returncode, done.stdout.strip()), (int(not expected), expected), done.stderr)

@@ -18,9 +18,13 @@ from typing import NamedTuple
 
 ROOT = Path.cwd()
 # The programs with named cases, and the environment in which --list prints all of them.
-RUNNERS = {"tests/cluster/run": {}, "tests/compat/run": {"KAFKA_PEER_VERSION": "4.4.0"}, "tests/crash/run": {}}
+RUNNERS = {
+    "tests/broker/cluster/run": {},
+    "tests/broker/compat/run": {"KAFKA_PEER_VERSION": "4.4.0"},
+    "tests/broker/crash/run": {},
+}
 # With --smoke, these programs run each case in a short form.
-SHORTENED = ("tests/cluster/run", "tests/crash/run", "tests/soak/run", "tests/story/run")
+SHORTENED = ("tests/broker/cluster/run", "tests/broker/crash/run", "tests/broker/soak/run", "tests/sql/story/run")
 # The variables that enable further tests or longer forms, and how a test file refers to them.
 SWITCHES = {
     "WEIR_LONG": r"\b(IS_LONG|WEIR_LONG)\b",
@@ -29,26 +33,27 @@ SWITCHES = {
     "WEIR_OLDER": r"\bWEIR_OLDER\b",
 }
 SWITCH_DEFINITIONS = Path("tests/support/node.py")
-WEB_RUNNER = Path("tests/web/run")
+WEB_RUNNER = Path("tests/console/web/run")
 # Measurements, and programs that tests or developers call.
 NOT_TESTS = (
     "tests/*/prepare",
-    "tests/arm/init",
+    "tests/release/arm/init",
     "tests/bench/*",
-    "tests/cli/default_port",
-    "tests/failover/measure",
-    "tests/failover/story",
-    "tests/image/run-image",
-    "tests/packaging/use-package",
-    "tests/peers/kafka",
-    "tests/released/*/generate",
+    "tests/console/cli/default_port",
+    "tests/sql/failover/measure",
+    "tests/sql/failover/story",
+    "tests/release/image/run-image",
+    "tests/release/packaging/use-package",
+    "tests/release/released/*/generate",
     "tests/support/*",
-    "tests/wheel/first-record",
+    "tests/release/wheel/first-record",
 )
-OTHER_ARCHITECTURE = () if platform.machine() == "x86_64" else ("tests/arm/*", "tests/packaging/oldest-system")
+OTHER_ARCHITECTURE = () if platform.machine() == "x86_64" else ("tests/release/arm/*", "tests/release/packaging/oldest-system")
 
 
 class Test(NamedTuple):
+    name: str
+    labels: tuple[str, ...]
     command: tuple[str, ...]
     paths: frozenset[str]  # each word of the command as an absolute path
     environment: dict[str, str]
@@ -77,7 +82,7 @@ def registered_tests(build: str) -> list[Test]:
         _build, _name, _limit, *command = test["command"][supervisor + 1 :]
         environment = dict(entry.split("=", 1) for entry in properties.get("ENVIRONMENT", []))
         paths = frozenset(os.path.realpath(Path(properties["WORKING_DIRECTORY"], word)) for word in command)
-        tests.append(Test(tuple(command), paths, environment))
+        tests.append(Test(test["name"], tuple(properties.get("LABELS", ())), tuple(command), paths, environment))
     return tests
 
 
@@ -137,7 +142,7 @@ def check_files(tests: list[Test], files: list[Path]) -> Iterator[Finding]:
     texts |= {file: "".join(map(Path.read_text, file.parent.glob("*.mjs"))) for file in files if file == WEB_RUNNER}
     helpers = {file: file.read_text() for file in scripts if file not in modules}
     for variable, reference in SWITCHES.items():
-        imports = [rf"^(from|import) (\w+\.)?{file.stem}\b" for file, text in helpers.items() if re.search(reference, text)]
+        imports = [rf"^(from|import) (\w+\.)*{file.stem}\b" for file, text in helpers.items() if re.search(reference, text)]
         pattern = re.compile("|".join([reference, *imports]), re.MULTILINE)
         users = [file for file, text in texts.items() if pattern.search(text)]
         runs = [test for test in tests if test.environment.get(variable)]

@@ -157,7 +157,7 @@ TEST(MetadataDelta, brokers_change_by_registration_epoch) {
 // --- a log that Apache Kafka 4.3.1 wrote ------------------------------------------------------------------------------------
 
 Bytes golden(const std::string& name) {
-  std::ifstream file(source_path(fmt::format("tests/golden/metadata/{}", name)), std::ios::binary);
+  std::ifstream file(source_path(fmt::format("tests/broker/golden/metadata/{}", name)), std::ios::binary);
   EXPECT_TRUE(file.good()) << name;
   const std::string content{std::istreambuf_iterator<char>(file), {}};
   return to_bytes(content);

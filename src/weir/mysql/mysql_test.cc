@@ -1,4 +1,4 @@
-// Tests the pure parts. The tests in tests/data compare the protocol and all types with real servers.
+// Tests the pure parts. The tests in tests/connectors compare the protocol and all types with real servers.
 #include <random>
 #include <set>
 

@@ -1,5 +1,5 @@
 // Compares every page with Kafka's own definitions, which its jars carry. `./dev compat` unpacks them
-// (`tests/peers/kafka definitions DIR`) and names the folder in WEIR_KAFKA_DEFINITIONS.
+// (`tests/support/peers/kafka definitions DIR`) and names the folder in WEIR_KAFKA_DEFINITIONS.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -197,7 +197,7 @@ const char* definitions_folder() { return std::getenv("WEIR_KAFKA_DEFINITIONS");
 
 #define SKIP_WITHOUT_DEFINITIONS()                                                                                              \
   if (definitions_folder() == nullptr) {                                                                                        \
-    GTEST_SKIP() << "NOT COMPARED with Kafka: set WEIR_KAFKA_DEFINITIONS to the output of `tests/peers/kafka definitions DIR`"; \
+    GTEST_SKIP() << "NOT COMPARED with Kafka: set WEIR_KAFKA_DEFINITIONS to the output of `tests/support/peers/kafka definitions DIR`"; \
   }
 
 // Property: every page says what Kafka's definition says, and neither side has a message that the other lacks. Fails when

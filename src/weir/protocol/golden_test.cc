@@ -1,4 +1,4 @@
-// Bytes that real clients and real Kafka exchanged, captured by tests/golden/capture.py.
+// Bytes that real clients and real Kafka exchanged, captured by tests/broker/golden/capture.py.
 #include <fstream>
 #include <set>
 #include <sstream>
@@ -37,7 +37,7 @@ Bytes from_hex(const std::string& digits) {
 std::vector<GoldenPair> golden_pairs() {
   std::vector<GoldenPair> pairs;
   for (const char* client : {"java", "librdkafka", "franz-go"}) {
-    std::ifstream in(source_path("tests/golden/") + client + ".frames");
+    std::ifstream in(source_path("tests/broker/golden/") + client + ".frames");
     EXPECT_TRUE(in.is_open()) << client;
     std::string row;
     for (int line = 1; std::getline(in, row); ++line) {
@@ -152,7 +152,7 @@ void expect_same_metadata(ByteView value, const std::string& where) {
 
 // Property: what real Kafka writes into its own topics is read to the end and written again byte for byte.
 TEST(Golden, real_records_are_read_and_written_byte_for_byte) {
-  std::ifstream in(source_path("tests/golden/kafka.records"));
+  std::ifstream in(source_path("tests/broker/golden/kafka.records"));
   ASSERT_TRUE(in.is_open());
   std::string row;
   int line = 0;

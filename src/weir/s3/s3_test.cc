@@ -1,4 +1,5 @@
-// tests/data/test_lake_s3.py compares the signatures with botocore's, and tests/data/test_lake_minio.py uses a real store.
+// tests/connectors/test_lake_s3.py compares the signatures with botocore's, and tests/connectors/test_lake_minio.py uses a real
+// store.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -1,4 +1,4 @@
-// Compares the ACL index with the decisions of Apache Kafka's authorizer, recorded by tests/peers/authorizer_check.
+// Compares the ACL index with the decisions of Apache Kafka's authorizer, recorded by tests/support/peers/authorizer_check.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -30,7 +30,7 @@ metadata::Acl read_acl(std::istream& line) {
 // Property: the index makes the same decision as Apache Kafka's authorizer, for any ACLs. Fails on the first difference.
 TEST(AclPeer, matches_apache_kafka) {
   const char* const file = std::getenv("WEIR_KAFKA_ANSWERS");
-  if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: run tests/peers/authorizer_check";
+  if (file == nullptr) GTEST_SKIP() << "NOT COMPARED with Kafka: run tests/support/peers/authorizer_check";
   std::ifstream decisions(file);
   AclIndex index;
   bool allows_without_acl = false;

@@ -1,4 +1,4 @@
-// The limits, versions and export of functions. tests/sql/user_functions.sql has their results.
+// The limits, versions and export of functions. tests/sql/queries/user_functions.sql has their results.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Files that Apache Kafka wrote (tests/golden/storage): read as they are, and written again to the same bytes.
+// Files that Apache Kafka wrote (tests/broker/golden/storage): read as they are, and written again to the same bytes.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -24,7 +24,7 @@ using namespace testing;
 using runtime::SimWorld;
 
 Bytes golden(const std::string& name) {
-  std::ifstream file(source_path("tests/golden/storage/") + name, std::ios::binary);
+  std::ifstream file(source_path("tests/broker/golden/storage/") + name, std::ios::binary);
   EXPECT_TRUE(file) << name;
   const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   return to_bytes(text);

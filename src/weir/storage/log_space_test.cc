@@ -1,4 +1,4 @@
-// A disk that fills up under a log, and has space again. Real disks: tests/crash.
+// A disk that fills up under a log, and has space again. Real disks: tests/broker/crash.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

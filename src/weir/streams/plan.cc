@@ -15,8 +15,8 @@ namespace {
 using columnar::Field;
 using columnar::TypeKind;
 
-// The functions that follow produce stored text. Do not reword it: existing state would no longer open (tests/released/sql).
-// `types`: include the types of everything that the state contains.
+// The functions that follow produce stored text. Do not reword it: existing state would no longer open
+// (tests/release/released/sql). `types`: include the types of everything that the state contains.
 std::string expression_text(const std::string& text, const columnar::Type& type, const Field* named, bool types) {
   std::string shown = types ? fmt::format("{}::{}", text, name_of(type)) : text;
   if (named != nullptr && named->name != text) shown += fmt::format(" AS {}", named->name);

@@ -27,7 +27,7 @@ std::string dumped(const std::vector<std::string>& names, bool json, uint64_t& p
   std::string text;
   DumpOutput output(json, &append, &text);
   for (const std::string& name : names) {
-    EXPECT_TRUE(dump_file(kSource + "tests/golden/storage/golden-0/" + name, {.records = true}, output)) << name;
+    EXPECT_TRUE(dump_file(kSource + "tests/broker/golden/storage/golden-0/" + name, {.records = true}, output)) << name;
   }
   problems = output.problems();
   for (size_t at = text.find(kSource); at != std::string::npos; at = text.find(kSource, at)) text.erase(at, kSource.size());
@@ -43,7 +43,7 @@ const std::vector<std::string> kFiles = {"00000000000000000021.index",     "0000
 // Fails when a field, a column or a name changes: look at the difference, then take the new text over.
 TEST(LogDump, golden_text_and_json) {
   for (const bool json : {false, true}) {
-    const std::string path = kSource + "tests/cli/golden/" + (json ? "dump.json" : "dump.txt");
+    const std::string path = kSource + "tests/console/cli/golden/" + (json ? "dump.json" : "dump.txt");
     uint64_t problems = 0;
     const std::string text = dumped(kFiles, json, problems);
     EXPECT_EQ(problems, 0u);

@@ -3,7 +3,7 @@
 #include "weir/codec/unicode.h"
 #include "weir/columnar/expression/expression_fixture_test.h"
 
-// The expected values are PostgreSQL 15's. tests/sql compares many more with a real server.
+// The expected values are PostgreSQL 15's. tests/sql/queries compares many more with a real server.
 namespace weir::columnar::testing {
 namespace {
 

@@ -1,4 +1,4 @@
-// The decisions of the PostgreSQL sink that need no server. tests/data runs the statements on PostgreSQL.
+// The decisions of the PostgreSQL sink that need no server. tests/connectors runs the statements on PostgreSQL.
 #include "weir/connect/postgres_sink/write_statements.h"
 
 #include <gmock/gmock.h>

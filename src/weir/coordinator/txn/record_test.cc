@@ -27,7 +27,7 @@ Result<std::optional<TxnRecord>> reload(const TxnRecord& record, int16_t level, 
   return read_record(records[0]);
 }
 
-// A PrepareCommit record written by Apache Kafka 4.3.1, from tests/golden/kafka.records.
+// A PrepareCommit record written by Apache Kafka 4.3.1, from tests/broker/golden/kafka.records.
 constexpr std::string_view kKafkasKey = "00000006636f70696572";
 constexpr std::string_view kKafkasValue =
     "0001000000000000000100010000ea6002030c676f6c64656e2d636f7079020000000000135f5f636f6e73756d65725f6f666673657473020000001f0000"

@@ -1,4 +1,5 @@
-// Runs queries in one process, without a broker. Used by tests, and by tests/sql/answer.cc for a comparison with PostgreSQL.
+// Runs queries in one process, without a broker. Used by tests, and by tests/sql/queries/answer.cc for a comparison with
+// PostgreSQL.
 #pragma once
 
 #include <fstream>

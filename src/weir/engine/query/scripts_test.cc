@@ -1,4 +1,4 @@
-// Runs the queries of tests/sql and compares their results with the expected rows.
+// Runs the queries of tests/sql/queries and compares their results with the expected rows.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -37,10 +37,10 @@ std::vector<Script> scripts_of(const std::filesystem::path& file) {
   return scripts;
 }
 
-// Property: each query of tests/sql returns the rows or the error listed after it. Where PostgreSQL supports the query, the
-// expected rows are PostgreSQL's: tests/sql/compare verifies that.
+// Property: each query of tests/sql/queries returns the rows or the error listed after it. Where PostgreSQL supports the query,
+// the expected rows are PostgreSQL's: tests/sql/queries/compare verifies that.
 TEST(SqlScripts, return_the_expected_rows) {
-  const std::filesystem::path dir = source_path("tests/sql");
+  const std::filesystem::path dir = source_path("tests/sql/queries");
   LocalQueries queries(dir / "tables.sql");
   std::vector<std::filesystem::path> files;
   for (const auto& entry : std::filesystem::directory_iterator(dir)) {

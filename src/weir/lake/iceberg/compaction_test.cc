@@ -1,4 +1,4 @@
-// Position deletes, compaction and expiry. tests/data/test_lake_catalog.py adds other writers and readers.
+// Position deletes, compaction and expiry. tests/connectors/test_lake_catalog.py adds other writers and readers.
 #include "weir/lake/iceberg/compaction.h"
 
 #include <gtest/gtest.h>

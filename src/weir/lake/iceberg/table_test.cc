@@ -1,4 +1,4 @@
-// The commit protocol on a simulated disk. tests/data/test_lake.py reads the files with other programs.
+// The commit protocol on a simulated disk. tests/connectors/test_lake.py reads the files with other programs.
 #include "weir/lake/iceberg/table.h"
 
 #include <gtest/gtest.h>

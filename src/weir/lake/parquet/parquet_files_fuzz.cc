@@ -1,5 +1,5 @@
-// Any bytes as a Parquet file with the columns of tests/data/parquet. Property: no crash; only bytes of the file are requested;
-// all columns of a batch have its rows.
+// Any bytes as a Parquet file with the columns of tests/connectors/parquet. Property: no crash; only bytes of the file are
+// requested; all columns of a batch have its rows.
 #include <cstdint>
 #include <string_view>
 

@@ -1,4 +1,4 @@
-// tests/data/parquet/generate.py wrote the files of other programs, and their expected rows.
+// tests/connectors/parquet/generate.py wrote the files of other programs, and their expected rows.
 #include "weir/lake/parquet/parquet_reader.h"
 
 #include <gmock/gmock.h>
@@ -19,7 +19,7 @@ class ParquetReading : public testing::Test {
   using Batches = std::vector<columnar::Batch>;
 
   static std::string fixture(const std::string& name) {
-    std::ifstream file(source_path("tests/data/parquet/" + name), std::ios::binary);
+    std::ifstream file(source_path("tests/connectors/parquet/" + name), std::ios::binary);
     return {std::istreambuf_iterator<char>(file), {}};
   }
 

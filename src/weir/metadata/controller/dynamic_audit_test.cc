@@ -139,7 +139,7 @@ TEST(DynamicAudit, an_accepted_topic_option_is_applied) {
     if (status_of(option.effect) == ConfigStatus::kAccepted) EXPECT_TRUE(may_lack_effect(option)) << option.name;
     if (status_of(option.effect) != ConfigStatus::kHonoured || is_tier_option(option)) continue;
     if (option.name.ends_with(".throttled.replicas")) continue;          // ReplicationQuota's tests cover them
-    if (option.name == "errors.deadletterqueue.group.enable") continue;  // tests/queues covers it
+    if (option.name == "errors.deadletterqueue.group.enable") continue;  // tests/broker/queues covers it
     if (option.name.starts_with("weir.retention.")) continue;            // PartitionConfig's tests cover them
     ConfigMap overrides;
     overrides.set(std::string(option.name), audit_value(option));

@@ -234,7 +234,7 @@ TEST(RealNetwork, localhost_listens_on_both_families) {
             0);
 }
 
-// Property: a taken port names the address, and that it is our own; tests/cli/run sees another process named.
+// Property: a taken port names the address, and that it is our own; tests/console/cli/run sees another process named.
 TEST(RealNetwork, address_in_use_names_the_holder) {
   EXPECT_EQ(run([](Environment& env) -> Task<int> {
               const Result<std::unique_ptr<Listener>> first = co_await env.network.listen({"127.0.0.1", 0});

@@ -1,5 +1,5 @@
-// Tests of how precise the derived lags are, and of the messages that follow from them. tests/streaming/random_lags.h checks that
-// they hold.
+// Tests of how precise the derived lags are, and of the messages that follow from them. tests/sql/streaming/random_lags.h checks
+// that they hold.
 #include "weir/sql/optimizer/column_lags.h"
 
 #include <string>

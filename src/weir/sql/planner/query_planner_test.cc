@@ -1,5 +1,5 @@
-// The logical plans of windows, temporal joins, time filters and subqueries. Their rows are checked by tests/sql and
-// tests/streaming.
+// The logical plans of windows, temporal joins, time filters and subqueries. Their rows are checked by tests/sql/queries and
+// tests/sql/streaming.
 #include "weir/sql/planner/query_planner.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The amount of work of Top-N and window functions. The scripts in tests/streaming check their results.
+// The amount of work of Top-N and window functions. The scripts in tests/sql/streaming check their results.
 #include "weir/streams/ops/rank/rank_operators.h"
 
 #include <gtest/gtest.h>
