@@ -61,7 +61,16 @@ class AlertCatchUpTest(NodeTest):
         self.write("customers", ({"id": 1}, 60), ({"id": 1, "name": "Ann"}, 10))
         self.write("clicks", ({"customer": 1}, 40), ({"customer": 2}, 30))
         query = "SELECT customer AS id FROM clicks LEFT JOIN customers FOR SYSTEM_TIME AS OF now() c ON c.id = customer WHERE c.id IS NULL"
-        self.node.query(self.alert(query))
+        options = "WITH (history = 'fire')"
+        self.node.query(self.alert(query, options=options))
         self.expect(2)
-        self.node.query(self.alert(query + " AND customer > 0"), "INSERT INTO clicks VALUES (3)")
+        self.node.query(self.alert(query + " AND customer > 0", options=options), "INSERT INTO clicks VALUES (3)")
         self.expect(2, 3)
+
+    def test_no_old_event_is_sent_with_an_outdated_row(self):
+        self.write("customers", ({"id": 1, "name": "old"}, 60), ({"id": 1, "name": "new"}, 10))
+        self.write("clicks", ({"customer": 1}, 40))
+        query = "SELECT name FROM clicks JOIN customers FOR SYSTEM_TIME AS OF now() ON id = customer"
+        self.node.query(self.alert(query), "INSERT INTO clicks VALUES (1)")
+        firings = "SELECT data->>'name', state FROM weir.firings ORDER BY 1"
+        self.eventually(lambda: self.node.query(firings), ["new|sent", "old|missed"])

@@ -158,6 +158,12 @@ TEST_F(FailedMessages, follow_a_corrected_url) {
               ElementsAre("http://c/ ", "http://b/ "));
   EXPECT_THAT(resent_to({{"http://a/", "1"}}, {{"http://b/", "2"}}), ElementsAre("http://a/ "));
   EXPECT_THAT(resent_to({{"http://a/", "1"}, {"http://b/", "1"}}, {{"http://b/", "1"}}), ElementsAre("http://a/ ", "http://b/ "));
+  const Webhooks two{{"http://a/x", "1"}, {"http://a/y", "2"}};
+  EXPECT_THAT(resent_to(two, {{"http://a/z", "2"}}), ElementsAre("http://a/x ", "http://a/z "));
+  EXPECT_THAT(resent_to(two, {{"http://a/z", "2"}, {"http://a/w", "1"}}), ElementsAre("http://a/w ", "http://a/z "));
+  EXPECT_THAT(resent_to(two, {{"http://a/z", "3"}, {"http://a/w", "4"}}), ElementsAre("http://a/x ", "http://a/y "));
+  EXPECT_THAT(resent_to({{"http://a/x", "1"}, {"http://a/y", "1"}}, {{"http://a/z", "1"}}),
+              ElementsAre("http://a/x ", "http://a/y "));
 }
 
 // Property: an edit keeps failed messages.

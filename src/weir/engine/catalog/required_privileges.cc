@@ -82,30 +82,12 @@ bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::str
          std::ranges::find(views, object->reads.front()) != views.end();
 }
 
-Names source_relations_of(const streams::PlanNode& plan) {
-  Names names;
-  visit_steps_once(plan, [&](const streams::PlanNode& step) {
-    if (step.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(step.name).relation);
-  });
-  return names;
-}
-
 // The sources that the plan reads as of an earlier time.
 Names relations_with_history(const streams::PlanNode& plan) {
   Names names;
   visit_steps_once(plan, [&](const streams::PlanNode& step) {
     if (const sql::LeafName leaf = sql::parse_leaf_name(step.name); leaf.as_of_us) names.emplace(leaf.relation);
     if (step.temporal && step.temporal->kind == streams::TemporalMatch::Kind::kVersion)
-      names.merge(source_relations_of(*step.inputs[1]));
-  });
-  return names;
-}
-
-// An alert replays its input in the order of time, so each row looks up the version that a table had then.
-Names looked_up_relations(const streams::PlanNode& plan) {
-  Names names;
-  visit_steps_once(plan, [&](const streams::PlanNode& step) {
-    if (step.temporal && step.temporal->kind == streams::TemporalMatch::Kind::kCurrent)
       names.merge(source_relations_of(*step.inputs[1]));
   });
   return names;
