@@ -283,7 +283,7 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
   // An old event finds the rows that a table had at its time, such as an address that has been changed or deleted since.
   auto* const alert = std::get_if<alert::Definition>(&made.definition);
   if (alert != nullptr && !alert->fires_history && !alert->skips_history && !looked_up_relations(*alert->plan).empty() &&
-      streams::is_append_only(*alert->plan))
+      streams::properties_of(*alert->plan).is_append_only)
     alert->notifies_existing = false;
   return made;
 }
