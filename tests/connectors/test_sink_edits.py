@@ -96,6 +96,24 @@ class SinkEdits(NodeTest):
         self.insert(2)
         self.expect(1, 20)
 
+    def test_no_edit_repeats_the_rows_of_deleted_records(self):
+        view = "CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT {} AS n FROM events"
+        self.node.query(view.format("n"), self.sink("FROM v"))
+        self.insert(1, 2)
+        self.expect(1, 2)
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.assertRaisesRegex(Failure, REPEATS, self.node.query, view.format("n + 1"))
+
+    def test_a_rebuild_discards_no_backlog_without_records(self):
+        self.target.respond = lambda _: (503, {})
+        self.node.query(self.sink())
+        self.insert(1)
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.assertRaisesRegex(Failure, "has yet to accept", self.node.query, "ALTER SINK out REBUILD")
+        self.target.respond = lambda _: None
+        self.expect(1)
+
     def test_a_wider_column_keeps_the_backlog(self):
         """Fails if a delivered row is repeated, a waiting one is misread, or a value of the new type is skipped."""
         self.node.query(self.sink())

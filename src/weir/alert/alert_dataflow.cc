@@ -219,7 +219,8 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   } else if (is_view(input)) {
     view_rows_.add(input, rows);
   } else {
-    rows_.add(input, rows, tick_ == streams::kNoTime && (loads_.contains(input) || loads_.follows_wall_clock()));
+    const bool is_load = tick_ == streams::kNoTime && (loads_.contains(input) || loads_.follows_wall_clock());
+    rows_.add(input, rows, is_load || loads_.defers(input));
   }
   return Step::kDone;
 }
@@ -302,8 +303,9 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
 }
 
 void AlertDataflow::catch_up(TimestampUs time) {
-  // With the wall clock, the first tick has all of that input anyway.
-  if (tracker_.stores_rows() && !follows_wall_clock()) catch_up_.begin(time, rows_.deferred_rows() > 0 || !cut_rows_.is_empty());
+  if (follows_wall_clock()) return;  // the first tick has all of that input anyway
+  if (tracker_.stores_rows()) catch_up_.begin(time, rows_.deferred_rows() > 0 || !cut_rows_.is_empty());
+  loads_.look_up_current_rows(graph_.lookups());
 }
 
 // The first tick takes the loads of tables, whose own times would prolong the period.
@@ -372,7 +374,7 @@ void AlertDataflow::update_timers(const Frontier& at) {
 void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
   if (definition_.skips_history && until_ == streams::kNoTime) inheritance_.begin_replay(floor_tick(at.now));
-  if (tick_ == streams::kNoTime && loads_.holds_time(at)) return;
+  if ((tick_ == streams::kNoTime && loads_.holds_time(at)) || loads_.awaits_lookups(at)) return;
   const TimestampUs time = clock_.advance(at);
   if (time != streams::kNoTime) until_ = std::max(until_, floor_tick(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;

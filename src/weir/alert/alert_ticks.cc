@@ -74,6 +74,7 @@ bool AlertDataflow::begin_tick(const Frontier& at) {
   WEIR_ASSERT(next >= tick_, next, tick_);
   if (next > inheritance_.replay_end()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
   if (tick_ == streams::kNoTime) follows_wall_clock() ? existing_.on_snapshot(next) : loads_.on_first_tick();
+  loads_.on_tick();
   tick_ = next;
   put_metadata(metadata_, kTickKey, tick_);
   graph_tick_ = std::max(graph_tick_, tick_);

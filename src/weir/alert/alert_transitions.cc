@@ -64,7 +64,7 @@ std::string_view AlertDataflow::missed_reason(const FiringRecord& record, Timest
   if (definition_.notifications.empty() || (notifier_.is_observed() && !misses_when_observed_)) return {};
   const bool is_replayed = !follows_wall_clock() && firing.due <= inheritance_.replay_end();
   if (!definition_.notifies_existing && (is_replayed || existing_.contains(firing.appeared, record.is_live)))
-    return "the row existed before the alert, which notifies only new rows";
+    return "the row existed before the alert, which has notify_existing = false";
   if (record.is_live) return {};
   if (inheritance_.generation() == 0 && firing.due < definition_.notify_from_us)
     return "was due before this alert replaced its previous definition";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -102,6 +103,34 @@ void TableLoads::inherit(const TableLoads& predecessor) {
     const std::string key = key_of(kLoadEndKey, table.input);
     put_metadata(metadata_, key, find_metadata(predecessor.metadata_, key).value_or(streams::kNoTime));
   }
+}
+
+void TableLoads::look_up_current_rows(const std::vector<streams::Graph::Lookup>& lookups) {
+  for (const streams::Graph::Lookup& lookup : lookups) {
+    if (!lookup.has_versions) looked_up_.insert_range(lookup.tables);
+  }
+  // The times of events and of versions must stay as they are. Captured tables can only move together, because of their cuts.
+  const auto keeps_times = [&](size_t input) {
+    return std::ranges::any_of(lookups, [&](const streams::Graph::Lookup& lookup) {
+      return lookup.rows.contains(input) || (lookup.has_versions && lookup.tables.contains(input));
+    });
+  };
+  std::erase_if(looked_up_, [&](size_t input) { return inputs_[input].topic.empty() || keeps_times(input); });
+  const bool splits_cuts = std::ranges::any_of(std::views::iota(size_t{0}, inputs_.size()), [&](size_t input) {
+    return !inputs_[input].checkpoint_topic.empty() && !looked_up_.contains(input);
+  });
+  if (splits_cuts) std::erase_if(looked_up_, [&](size_t input) { return !inputs_[input].checkpoint_topic.empty(); });
+  has_pending_lookups_ = !looked_up_.empty();
+}
+
+bool TableLoads::awaits_lookups(const streams::Frontier& at) const {
+  if (!has_pending_lookups_ || at.inputs.size() != inputs_.size()) return false;  // a backtest reads the tables first
+  return std::ranges::any_of(looked_up_, [&](size_t input) { return !at.inputs[input].has_caught_up(); });
+}
+
+void TableLoads::on_tick() {
+  if (!std::exchange(has_pending_lookups_, false)) return;
+  for (const size_t input : looked_up_) remaining_.push_back({.input = input, .from = {}, .end = kLoadTimeMax});
 }
 
 void TableLoads::observe(size_t input, const columnar::Batch& rows) {

@@ -61,16 +61,18 @@ class AlertCatchUpTest(NodeTest):
         self.write("customers", ({"id": 1}, 60), ({"id": 1, "name": "Ann"}, 10))
         self.write("clicks", ({"customer": 1}, 40), ({"customer": 2}, 30))
         query = "SELECT customer AS id FROM clicks LEFT JOIN customers FOR SYSTEM_TIME AS OF now() c ON c.id = customer WHERE c.id IS NULL"
-        options = "WITH (history = 'fire')"
-        self.node.query(self.alert(query, options=options))
+        self.node.query(self.alert(query))
         self.expect(2)
-        self.node.query(self.alert(query + " AND customer > 0", options=options), "INSERT INTO clicks VALUES (3)")
+        self.node.query(self.alert(query + " AND customer > 0"), "INSERT INTO clicks VALUES (3)")
         self.expect(2, 3)
 
-    def test_no_old_event_is_sent_with_an_outdated_row(self):
-        self.write("customers", ({"id": 1, "name": "old"}, 60), ({"id": 1, "name": "new"}, 10))
-        self.write("clicks", ({"customer": 1}, 40))
-        query = "SELECT name FROM clicks JOIN customers FOR SYSTEM_TIME AS OF now() ON id = customer"
-        self.node.query(self.alert(query), "INSERT INTO clicks VALUES (1)")
-        firings = "SELECT data->>'name', state FROM weir.firings ORDER BY 1"
-        self.eventually(lambda: self.node.query(firings), ["new|sent", "old|missed"])
+    def test_an_old_event_looks_up_the_current_row(self):
+        """Fails for a deleted customer or an earlier name, also if the table takes several epochs to read."""
+        self.write("customers", ({"id": 1, "name": "old"}, 60), ({"id": 2, "name": "deleted"}, 60))
+        self.write("clicks", ({"customer": 1}, 40), ({"customer": 2}, 40))
+        self.node.query("INSERT INTO customers SELECT g, repeat('x', 200) FROM generate_series(3, 100000) g")
+        self.node.query("UPDATE customers SET name = 'new' WHERE id = 1", "DELETE FROM customers WHERE id = 2")
+        query = "SELECT name AS id FROM clicks JOIN customers FOR SYSTEM_TIME AS OF now() ON id = customer"
+        self.node.query(self.alert(query), self.alert(query + " GROUP BY name HAVING count(*) < 3", "grouped"))
+        self.expect("new")
+        self.expect("new", name="grouped")

@@ -194,16 +194,3 @@ class HiddenNameTest(SecuredTest):
             except Failure as failure:
                 messages = str(failure)
             self.assertNotIn("hidden_cards", messages, f"{name} {action}")
-
-    def test_an_alert_looks_up_no_earlier_row(self):
-        """Fails if SELECT on a table lets an alert see deleted rows, by its own lookup or by that of a view that it computes."""
-        self.node.query(
-            "CREATE TABLE people (id int PRIMARY KEY, name text)", "CREATE SCHEMA own", "GRANT ALL ON SCHEMA own TO bob"
-        )
-        self.node.query("CREATE TABLE clicks (id int)", "GRANT SELECT ON people, clicks TO bob")
-        lookup = "SELECT name FROM clicks c JOIN people FOR SYSTEM_TIME AS OF now() p ON p.id = c.id"
-        view, alert = f"CREATE MATERIALIZED VIEW own.names AS {lookup}", "CREATE ALERT own.seen AS SELECT name FROM own.names"
-        for statement in (f"CREATE ALERT own.seen AS {lookup}", f"{view}; {alert}"):
-            self.assertRaisesRegex(Failure, "permission denied.*topic", self.query_as, "bob", statement)
-        self.query_as("bob", view)
-        self.query_as("bob", alert)

@@ -133,7 +133,7 @@ TEST_F(FailedMessages, can_be_withdrawn) {
   }
 }
 
-// Property: a message follows a corrected URL, unless its body may be meant only for the old service, or the new one has its own.
+// Property: a message follows a corrected URL, unless the new webhook has another body, or could replace another one.
 TEST_F(FailedMessages, follow_a_corrected_url) {
   using Webhooks = std::vector<std::pair<std::string, std::string>>;  // the URL and the body
   const auto resent_to = [this](const Webhooks& before, const Webhooks& after) {
@@ -153,7 +153,7 @@ TEST_F(FailedMessages, follow_a_corrected_url) {
     return respond();
   };
   EXPECT_THAT(resent_to({{"http://a/", "1"}}, {{"http://b/", "1"}}), ElementsAre("http://b/ "));
-  EXPECT_THAT(resent_to({{"http://a/x", "1"}}, {{"http://a/y", "2"}}), ElementsAre("http://a/y "));
+  EXPECT_THAT(resent_to({{"http://a/x", "1"}}, {{"http://a/y", "2"}}), ElementsAre("http://a/x "));
   EXPECT_THAT(resent_to({{"http://a/", "1"}, {"http://b/", "1"}}, {{"http://b/", "1"}, {"http://c/", "1"}}),
               ElementsAre("http://c/ ", "http://b/ "));
   EXPECT_THAT(resent_to({{"http://a/", "1"}}, {{"http://b/", "2"}}), ElementsAre("http://a/ "));

@@ -226,32 +226,32 @@ FiringRecord Outbox::open_record(const MessageRef& ref) const {
 
 Message Outbox::message(const MessageRef& ref) const { return message(open_record(ref), ref.message); }
 
-// The webhook that has replaced that of a message. Positions shift when a webhook is added or removed, so they count only if none
-// is.
+// The webhook that has replaced that of a message. It must have the same body, because another receiver may be meant to get less.
+// Positions shift when a webhook is added or removed, so they count only if none is.
 std::vector<Message>::iterator Outbox::successor_of(const FiringRecord& record, size_t number,
                                                     std::vector<Message>& current) const {
   const std::vector<Message>& stored = record.firing.messages;
   const Message& message = stored[number];
-  const auto is_new = [&](const Message& one) { return !std::ranges::contains(stored, one.to, &Message::to); };
-  const auto is_gone = [&](const Message& one) { return !one.is_email && !std::ranges::contains(current, one.to, &Message::to); };
-  const std::vector<Draft> drafts = messages_of(definition_, firings_.to_firing(record));
   const auto has_same_body = [&](const Message& one) {
+    return one.has_default_body == message.has_default_body && (one.has_default_body || one.body == message.body);
+  };
+  const std::vector<Draft> drafts = messages_of(definition_, firings_.to_firing(record));
+  const auto is_new = [&](const Message& one) { return !std::ranges::contains(stored, one.to, &Message::to); };
+  const auto is_candidate = [&](const Message& one) {
     return is_new(one) && std::ranges::any_of(drafts, [&](const Draft& draft) {
-             return !draft.failure && draft.message.to == one.to && draft.message.body == message.body;
+             return !draft.failure && draft.message.to == one.to && has_same_body(draft.message);
            });
   };
-  const auto is_rival = [&](const Message& one) {
-    return &one != &message && is_gone(one) && (one.body == message.body || (one.has_default_body && message.has_default_body));
-  };
-  if (std::ranges::count_if(current, has_same_body) == 1 && std::ranges::none_of(stored, is_rival))
-    return std::ranges::find_if(current, has_same_body);
-  const auto replaced = std::ranges::count_if(stored, is_gone);
-  if (replaced != std::ranges::count_if(current, is_new)) return current.end();
-  const auto next = std::ranges::find_if(
-      current, [&](const Message& one) { return is_new(one) && (replaced == 1 || receiver_of(one) == receiver_of(message)); });
-  if (next == current.end() || message.has_default_body || has_same_body(*next)) return next;
-  // Its body may have a secret that is only meant for the old receiver.
-  return replaced == 1 && parts_of(next->to).origin() == parts_of(message.to).origin() ? next : current.end();
+  const auto is_gone = [&](const Message& one) { return !one.is_email && !std::ranges::contains(current, one.to, &Message::to); };
+  const auto rivals = std::ranges::count_if(stored, [&](const Message& one) { return is_gone(one) && has_same_body(one); });
+  // Every default body has the whole row, so it does not tell which webhook was removed.
+  const auto replaced = message.has_default_body ? std::ranges::count_if(stored, is_gone) : rivals;
+  const auto added =
+      message.has_default_body ? std::ranges::count_if(current, is_new) : std::ranges::count_if(current, is_candidate);
+  if (replaced != added) return current.end();
+  return std::ranges::find_if(current, [&](const Message& one) {
+    return is_candidate(one) && (replaced == 1 || receiver_of(one) == receiver_of(message));
+  });
 }
 
 Message Outbox::message(const FiringRecord& record, size_t number) const {

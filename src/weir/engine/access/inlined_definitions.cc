@@ -113,19 +113,6 @@ Task<Result<void>> check_reading_jobs(Privileges* privileges, const Objects* nex
   co_return Result<void>();
 }
 
-// The statement of an alert shows neither that it computes a view itself, nor which tables that view looks up.
-Task<Result<void>> check_alert_lookups(Privileges* privileges, const Objects* next, const ObjectEntry* entry) {
-  const DataflowDefinition* const alert = next->dataflow(*entry);
-  if (alert == nullptr || entry->owner.empty()) co_return Result<void>();
-  const auth::Caller owner = caller_of({entry->owner, entry->host, entry->user});
-  const Result<void> allowed = co_await privileges->require(&owner, lookup_privileges(*alert, next->catalog));
-  if (allowed) co_return allowed;
-  co_return fail(
-      query_error(SqlState::kInsufficientPrivilege,
-                  "permission denied: an alert would look up earlier rows of a table, whose topic its owner may not read",
-                  "Create the alert after its views, in another request, or grant SELECT on topics.NAME."));
-}
-
 }  // namespace
 
 Task<Result<void>> check_inlined_definitions(Privileges* privileges, const Objects* before, const Objects* next,
@@ -138,12 +125,6 @@ Task<Result<void>> check_inlined_definitions(Privileges* privileges, const Objec
       WEIR_CO_CHECK(co_await check_callers(privileges, next, object, defined, caller));
     if (old != nullptr && old->text != object->text && !accepts)
       WEIR_CO_CHECK(co_await check_reading_jobs(privileges, next, name, caller));
-  }
-  for (const ObjectEntry& entry : next->file.objects) {
-    if (entry.kind != sql::ObjectKind::kAlert) continue;
-    const ObjectEntry* const old = before->entry(entry.name);
-    if (old == nullptr || old->history.built_us != entry.history.built_us)
-      WEIR_CO_CHECK(co_await check_alert_lookups(privileges, next, &entry));
   }
   co_return Result<void>();
 }

@@ -9,8 +9,7 @@
 namespace weir::engine {
 
 // `defined` are the objects that the change creates or replaces.
-// Errors: 42501 if an object that the caller could not create would call a new or changed function, or if the owner of
-// a new or rebuilt alert lacks lookup_privileges(). 55000, unless the caller
+// Errors: 42501 if an object that the caller could not create would call a new or changed function. 55000, unless the caller
 // `accepts` that, if the job of an owner would show a new definition that this owner may not read.
 Task<Result<void>> check_inlined_definitions(Privileges* privileges, const Objects* before, const Objects* next,
                                              const Names* defined, const auth::Caller* caller, bool accepts);

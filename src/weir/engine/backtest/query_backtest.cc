@@ -63,7 +63,10 @@ struct BacktestState {
   size_t alert_input(const std::string& name) const {
     return static_cast<size_t>(std::ranges::find(alert.inputs(), name) - alert.inputs().begin());
   }
-  bool is_joined_table(size_t source) const { return alert.table_loads().contains(alert_input(sources[source].name)); }
+  bool is_joined_table(size_t source) const {
+    const size_t input = alert_input(sources[source].name);
+    return alert.table_loads().contains(input) || alert.table_loads().is_looked_up(input);
+  }
 
   // The columns whose times replace the timestamps of the records.
   std::string order_by() const {

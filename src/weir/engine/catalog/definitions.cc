@@ -10,7 +10,6 @@
 #include "weir/engine/catalog/expiring_windows.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/key_condition.h"
-#include "weir/sql/replayed_source.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/encode/row_encoder.h"
@@ -280,11 +279,6 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
                                                 ? std::get<streams::ViewDefinition>(dataflow(followed).definition)
                                                 : sql::system_view_definition(followed)));
   }
-  // An old event finds the rows that a table had at its time, such as an address that has been changed or deleted since.
-  auto* const alert = std::get_if<alert::Definition>(&made.definition);
-  if (alert != nullptr && !alert->fires_history && !alert->skips_history && !looked_up_relations(*alert->plan).empty() &&
-      streams::properties_of(*alert->plan).is_append_only)
-    alert->notifies_existing = false;
   return made;
 }
 
@@ -297,23 +291,6 @@ void visit_steps_once(const PlanNode& plan, FunctionRef<void(const PlanNode&)> v
     visit(*step);
     for (const streams::PlanPtr& input : step->inputs) open.push_back(input.get());
   }
-}
-
-Names source_relations_of(const PlanNode& plan) {
-  Names names;
-  visit_steps_once(plan, [&](const PlanNode& step) {
-    if (step.kind == PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(step.name).relation);
-  });
-  return names;
-}
-
-Names looked_up_relations(const PlanNode& plan) {
-  Names names;
-  visit_steps_once(plan, [&](const PlanNode& step) {
-    if (step.temporal && step.temporal->kind == streams::TemporalMatch::Kind::kCurrent)
-      names.merge(source_relations_of(*step.inputs[1]));
-  });
-  return names;
 }
 
 const streams::PlanProperties* assumed_properties(const PlanNode& plan, std::string_view view) {

@@ -10,7 +10,6 @@
 
 #include "weir/alert/definition.h"
 #include "weir/base/function_ref.h"
-#include "weir/engine/catalog/visible_objects.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/late/late_spec.h"
 #include "weir/streams/plan.h"
@@ -84,11 +83,6 @@ class Definitions {
 
 // Visits each step of the plan, even a shared one, once.
 void visit_steps_once(const streams::PlanNode& plan, FunctionRef<void(const streams::PlanNode&)> visit);
-// The sources and tables that the plan reads.
-Names source_relations_of(const streams::PlanNode& plan);
-// Those of them that it looks up with FOR SYSTEM_TIME AS OF now(). An alert finds the version that a row had at the time of an
-// event.
-Names looked_up_relations(const streams::PlanNode& plan);
 // The properties of `view` by which the methods of `plan` were chosen; null if no method reads the view.
 const streams::PlanProperties* assumed_properties(const streams::PlanNode& plan, std::string_view view);
 // Whether `plan` assumes that `view` is append-only or in time order. The difference between two versions of a view is neither.

@@ -246,13 +246,20 @@ bool EditPlanner::has_appended_rows(const Subject& subject) const {
          (appends_records(*subject.running) && request_.facts->dataflow(subject.entry.name).has_undelivered_rows);
 }
 
-// Whether the new definition would read a record that the old one may have read.
+// Whether the new definition would read a record or a row that the old one may have read.
 bool EditPlanner::rereads_records(const ObjectEntry& old, const std::string& name) const {
   const Names earlier =
       input_topics_of(old.frozen || old.has_dropped_input() ? catalog_of(old.recipe) : before_.catalog, old.name);
   const Names later = input_topics_of(next_.catalog, name);
   if (request_.facts == nullptr || later.empty() || dependencies_of(next_.catalog, name).contains(request_.copied_table))
     return true;
+  // A view that keeps its state has rows whose records may be gone.
+  const Names former = dependencies_of(before_.catalog, old.name);
+  const auto keeps_rows = [&](const std::string& view) {
+    return next_.entry(view) != nullptr && next_.entry(view)->is_view() && former.contains(view) &&
+           !plan_.new_dataflows.contains(view) && request_.facts->dataflow(view).has_rows;
+  };
+  if (std::ranges::any_of(dependencies_of(next_.catalog, name), keeps_rows)) return true;
   return std::ranges::count_if(later, [&](const std::string& topic) {
            return earlier.contains(topic) && request_.facts->topic(topic).may_have_records();
          }) > 0;

@@ -40,6 +40,7 @@ struct DataflowFacts {
   bool has_failed_rows = false;
   bool has_gap = false;                  // one of its topics has lost records, or was replaced
   bool has_read = true;                  // it has a position in a topic
+  bool has_rows = true;                  // a view
   bool may_keep_recovered_rows = false;  // a connector sink that was resumed after a recovery with loss
   bool has_undelivered_rows = false;     // a connector sink whose target does not take them now
   streams::TimestampUs watermark = streams::kNoTime;

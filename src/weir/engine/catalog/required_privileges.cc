@@ -82,6 +82,14 @@ bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::str
          std::ranges::find(views, object->reads.front()) != views.end();
 }
 
+Names source_relations_of(const streams::PlanNode& plan) {
+  Names names;
+  visit_steps_once(plan, [&](const streams::PlanNode& step) {
+    if (step.kind == streams::PlanNode::Kind::kSource) names.emplace(sql::parse_leaf_name(step.name).relation);
+  });
+  return names;
+}
+
 // The sources that the plan reads as of an earlier time.
 Names relations_with_history(const streams::PlanNode& plan) {
   Names names;
@@ -177,14 +185,10 @@ class PrivilegeList {
   void add_earlier_rows(const streams::PlanPtr& plan) {
     for (const std::string& name : plan == nullptr ? Names() : relations_with_history(*plan)) add_earlier_rows(name);
   }
-  void add_looked_up_rows(const streams::PlanNode& plan) {
-    for (const std::string& name : looked_up_relations(plan)) add_earlier_rows(name);
-  }
   // A job omits the superseded records of a key. Without a key it replays all changes.
   void add_replayed_rows(const sql::Object& object) {
     if (object.logical_plan == nullptr) return;
     add_earlier_rows(object.logical_plan);
-    if (object.kind == ObjectKind::kAlert) add_looked_up_rows(*object.logical_plan);
     for (const std::string& name : source_relations_of(*object.logical_plan)) add_keyless_changes(name);
   }
   void add_keyless_changes(const std::string& name) {
@@ -393,18 +397,11 @@ std::vector<RequiredPrivilege> record_privileges(const sql::Prepared& query, con
   return required.take();
 }
 
-std::vector<RequiredPrivilege> lookup_privileges(const DataflowDefinition& alert, const sql::Catalog& catalog) {
-  PrivilegeList required(catalog);
-  required.add_looked_up_rows(*alert.plan());
-  return required.take();
-}
-
 Names current_row_topics(std::span<const DataflowDefinition> dataflows) {
   Names keyed;
   Names with_history;
   for (const DataflowDefinition& dataflow : dataflows) {
-    Names versioned = relations_with_history(*dataflow.plan());
-    if (dataflow.is_alert()) versioned.merge(looked_up_relations(*dataflow.plan()));
+    const Names versioned = relations_with_history(*dataflow.plan());
     for (const streams::SourceDefinition& source : dataflow.sources) {
       if (!source.key.empty()) (versioned.contains(source.name) ? with_history : keyed).insert(source.topic);
     }

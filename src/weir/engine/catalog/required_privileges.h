@@ -38,8 +38,6 @@ std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql:
 std::vector<RequiredPrivilege> write_privileges(const sql::Object& table, sql::Privilege change);
 // The privileges needed to list the records from which a query is computed. A change event without a key has the earlier row.
 std::vector<RequiredPrivilege> record_privileges(const sql::Prepared& query, const sql::Catalog& catalog);
-// The privileges needed for the lookups of an alert, including those of the materialized views that it computes itself.
-std::vector<RequiredPrivilege> lookup_privileges(const DataflowDefinition& alert, const sql::Catalog& catalog);
 
 // The topics of the keyed sources of which the dataflows need only the current rows.
 Names current_row_topics(std::span<const DataflowDefinition> dataflows);

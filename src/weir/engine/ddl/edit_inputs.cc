@@ -114,6 +114,7 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
       .has_omissions = !report->is_open && status.failure.has_value(),
       .has_gap = !status.failed_topic.empty() && status.failure && status.failure->code() != ErrorCode::kInvalidRecord,
       .has_read = !status.frontier.positions.empty(),
+      .has_rows = report->rows > 0 || !report->is_open || report->is_paused,
       .has_undelivered_rows =
           report->connector && report->connector->lag_records > 0 && report->connector->state != connect::State::kRunning,
       .watermark = status.frontier.watermark};
