@@ -53,6 +53,7 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink(total))
         self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}])
         self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.assertRaisesRegex(Failure, "lacks offsets 0 to 0", self.node.query, "ALTER SINK out REBUILD")
         self.move_service()
         with self.assertRaisesRegex(Failure, "keep_history"):
             self.node.query(self.sink(total))
@@ -110,7 +111,7 @@ class SinkEdits(NodeTest):
         self.insert(1)
         self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
         self.node.command("topic", "delete-records", "events", "--before", "end")
-        self.assertRaisesRegex(Failure, "has yet to accept", self.node.query, "ALTER SINK out REBUILD")
+        self.assertRaisesRegex(Failure, "cannot compute all", self.node.query, "ALTER SINK out REBUILD")
         self.target.respond = lambda _: None
         self.expect(1)
 

@@ -270,7 +270,7 @@ bool EditPlanner::prefers_continuation(const Subject& subject, const Reuse& cont
           keeps_history(subject.entry));
 }
 
-std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entry) const {
+std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entry, RecoveredRows recovered) const {
   if (request_.facts == nullptr || before_.dataflow(old) == nullptr) return "";
   const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
   // An alert or a sink that only forwards records needs no history, unless it delays them.
@@ -279,7 +279,8 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
       wanted.is_view() ||
       (alert != nullptr ? alert->delay_us > 0 || !streams::is_append_only(*wanted.plan())
                         : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
-  if (needs_history && wanted.connector() != nullptr && request_.facts->dataflow(old.name).may_keep_recovered_rows)
+  if (recovered == RecoveredRows::kCount && needs_history && wanted.connector() != nullptr &&
+      request_.facts->dataflow(old.name).may_keep_recovered_rows)
     return "its target may have rows from before a recovery, whose records are lost";
   // A rebuilt sink must compute those rows again. One that a load has dropped does not report whether it has any.
   const bool has_undelivered_rows = request_.facts->dataflow(old.name).has_undelivered_rows;

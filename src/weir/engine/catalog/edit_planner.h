@@ -65,7 +65,9 @@ class EditPlanner {
   Result<Reuse> find_renamed_view(const ObjectEntry& entry) const;
   bool should_continue(const Subject& subject, const Reuse& reuse) const;
   bool prefers_continuation(const Subject& subject, const Reuse& continued, const ObjectEntry& saved) const;
-  std::string loss_of(const ObjectEntry& old, const ObjectEntry& entry) const;
+  // Whether the rows that a target has kept through a recovery count. Their records are lost in any case.
+  enum class RecoveredRows : uint8_t { kCount, kIgnore };
+  std::string loss_of(const ObjectEntry& old, const ObjectEntry& entry, RecoveredRows recovered = RecoveredRows::kCount) const;
 
   void wait(Subject& subject, VersionIds awaited);
   void keep(Subject& subject, const Reuse& reuse);
@@ -77,6 +79,7 @@ class EditPlanner {
   std::optional<std::vector<std::string>> not_inlined_by(const ObjectEntry& entry, uint64_t job) const;
   bool rereads_same_rows(const Subject& subject, const DataflowDefinition& wanted) const;
   ObjectChange::Effect effect_of_rebuild(const Subject& subject) const;
+  Result<void> check_rebuild_keeps_rows(const Subject& subject) const;
   Result<void> check_no_repeated_rows(const Subject& subject) const;
   bool gets_old_rows(const std::string& name) const;
   bool has_appended_rows(const Subject& subject) const;

@@ -188,6 +188,7 @@ Result<void> EditPlanner::rebuild(Subject& subject) {
     if (subject.change.loss.empty() && old->pause && skips_view_rows(wanted))
       subject.change.loss = "notify_existing = false would skip the rows that appear during its pause; resume it first";
     subject.change.loses_records = !subject.change.loss.empty();
+    WEIR_CHECK(check_rebuild_keeps_rows(subject));
     if (subject.change.loses_records && !subject.is_accepted &&
         protects_results(*subject.running, wanted, *next_.catalog.find(entry.name))) {
       // A client would not notice that the sink stays on the old target.
@@ -205,6 +206,20 @@ Result<void> EditPlanner::rebuild(Subject& subject) {
   }
   start_fresh(entry, old);
   return {};
+}
+
+// REBUILD accepts that a sink writes its rows again, and that its target loses those of records which a recovery has lost. It
+// does not accept the loss of rows that the sink still has.
+Result<void> EditPlanner::check_rebuild_keeps_rows(const Subject& subject) const {
+  const std::string& name = subject.entry.name;
+  if (!subject.change.loses_records || subject.entry.kind != sql::ObjectKind::kSink || !request_.rebuilt.contains(name) ||
+      request_.accepts_all)
+    return {};
+  const std::string loss = loss_of(*subject.old, subject.entry, RecoveredRows::kIgnore);
+  if (loss.empty()) return {};
+  return fail(query_error(
+      SqlState::kObjectNotInPrerequisiteState, fmt::format("sink \"{}\" cannot compute all of its rows again: {}", name, loss),
+      "To accept the loss, use weir sql load --yes -e STATEMENT. After a recovery, RESUME KEEP ROWS continues instead."));
 }
 
 Result<void> EditPlanner::check_no_repeated_rows(const Subject& subject) const {

@@ -128,11 +128,6 @@ OutputDrain plan_drain(const Objects& before, const ChangePlan& plan, const Edit
       drain.dropped.insert(name);
   }
   for (const ObjectChange& change : plan.changes) {
-    // REBUILD accepts that the sink writes its rows again, but these it could not.
-    const DataflowDefinition* const running = before.dataflow(change.name);
-    if (edit.rebuilt.contains(change.name) && change.loses_records && running != nullptr && running->connector() != nullptr &&
-        appends_records(*running))
-      drain.dropped.insert(change.name);
     const sql::ObjectPtr old = before.catalog.find(change.name);
     const sql::ObjectPtr now = plan.next.catalog.find(change.name);
     if (old == nullptr || old->topic.empty() || old->name == edit.copied_table) continue;
@@ -160,7 +155,7 @@ Task<Result<void>> drain_dropped_output(EngineContext* context, CurrentReads dep
   if (is_drained) co_return Result<void>();
   co_return fail(query_error(
       SqlState::kObjectNotInPrerequisiteState,
-      fmt::format("cannot drop or rebuild {} \"{}\", because its receiver has yet to accept {}", is_sink ? "sink" : "alert", name,
+      fmt::format("cannot drop or replace {} \"{}\", because its receiver has yet to accept {}", is_sink ? "sink" : "alert", name,
                   is_sink ? "rows" : "messages"),
       fmt::format("Try again later, or correct its options with CREATE OR REPLACE and run RESEND. To discard them, run "
                   "DROP {} {} FORCE.",

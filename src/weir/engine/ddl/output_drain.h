@@ -24,8 +24,7 @@ struct OutputDrain {
   bool is_needed() const { return !topics.empty() || !dropped.empty(); }
 
   std::vector<AbandonedTopic> topics;  // in the order of their names
-  Names dropped;  // the alerts and connector sinks that are dropped without FORCE, get another connector, or are rebuilt without
-                  // their records
+  Names dropped;                       // the alerts and connector sinks that are dropped without FORCE, or get another connector
 };
 
 OutputDrain plan_drain(const Objects& before, const ChangePlan& plan, const EditRequest& edit,
