@@ -309,6 +309,16 @@ class SinkTest(PostgresSinkTest):
         self.wait_for_rows("keyed", ["7"], "price")
         self.eventually(lambda: "no longer exists" in self.wait_for_state(node, "keyless", "retrying")["last_error"])
 
+    def test_a_new_sink_deletes_no_rows_of_deleted_records(self):
+        node = self.start_node()
+        create = "CREATE SINK s AS SELECT id, count(*) FROM t GROUP BY id "
+        node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2)", create + self.options())
+        self.wait_for_rows("s", ["1|1", "2|1"])
+        node.command("topic", "delete-records", "t", "--before", "end")
+        node.query("DROP SINK s")
+        self.assertIn("no longer has all", node.psql(create + self.options()).stderr)
+        self.wait_for_rows("s", ["1|1", "2|1"])
+
     def test_replaced_view(self):
         """Property: the table follows a view that is replaced. Fails if it keeps the rows or columns of the old query."""
         node = self.start_node()

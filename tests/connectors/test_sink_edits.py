@@ -60,6 +60,8 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink(total, ", on_change = 'keep_history'"))
         self.insert(7)
         self.eventually(self.target.items, [{"_op": "upsert", "k": True, "n": 107}])
+        self.node.query("DROP SINK out")
+        self.assertRaisesRegex(Failure, "no longer has all", self.node.query, self.sink(total))
 
     def test_an_edited_query_applies_to_new_records(self):
         self.insert(1, 2)

@@ -86,6 +86,10 @@ class LakeSink final : public SinkConnector {
     co_return join_lake_warnings({existing_rows_notice(starts_over), unwritten_columns_notice(*table_), lacks});
   }
 
+  bool replaces_rows_by_default() const override {
+    return write_.is_upsert && options_.if_exists == IfExists::kError && table_->metadata() != nullptr && has_rows();
+  }
+
   Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override {
     WEIR_CO_CHECK(co_await load(is_new, std::move(stop)));
     WEIR_CO_CHECK(is_new ? check_owner() : check_history());

@@ -70,6 +70,7 @@ class PostgresSink final : public SinkConnector {
         table_{std::move(name)} {}
 
   Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) override;
+  bool replaces_rows_by_default() const override { return replaces_rows_ && existing_ == ExistingRows::kDefault; }
   Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override;
   Task<Result<void>> begin(SinkCommit commit, runtime::StopToken stop) override;
   Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) override;
@@ -200,11 +201,10 @@ Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
       progress, table, sink, table_.scanned_name(), own_row, relation);
   WEIR_CO_TRY(const QueryResult found, co_await run(std::move(sql)));
   if (purpose == Purpose::kContinue && found.text(0, 5) == "t") {
-    co_return fail(
-        SqlState::kObjectNotInPrerequisiteState,
-        fmt::format("table {} was replaced by another table. Drop the sink and create it again; or, if the new table has "
-                    "all rows, run UPDATE {} SET relation = {} WHERE {}, and then ALTER SINK ... RESUME",
-                    table_.name.text(), progress, relation, own_row));
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   fmt::format("table {} was replaced by another table. Run ALTER SINK ... REBUILD; or, if the new table has "
+                               "all rows, run UPDATE {} SET relation = {} WHERE {}, and then ALTER SINK ... RESUME",
+                               table_.name.text(), progress, relation, own_row));
   }
   has_rows_ = found.text(0, 4) == "t";
   // An emptied table is filled again from the beginning.
@@ -234,7 +234,7 @@ Task<Result<SinkTarget>> PostgresSink::prepare(Purpose purpose, runtime::StopTok
   }
   if (!table_.exists) {
     co_return fail(SqlState::kUndefinedTable,
-                   fmt::format("table {} no longer exists. To write all rows to a new table, drop the sink and create it again",
+                   fmt::format("table {} no longer exists. To write all rows to a new table, run ALTER SINK ... REBUILD",
                                table_.name.text()));
   }
   WEIR_CO_CHECK(check_target_columns(table_, rows_, purpose == Purpose::kCheck));

@@ -345,12 +345,13 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
     has_new_metadata_ = true;
   } else if (found.id != previous_id_) {
     const uint64_t expected = acknowledged_progress().number;
-    return fail(SqlState::kObjectNotInPrerequisiteState,
-                fmt::format("the target has {} instead of this sink's commit {}: {}. To write to it from here, drop the sink and "
-                            "create it again",
-                            found.id.empty() ? "no commit" : fmt::format("commit {}", found.number), expected,
-                            found.number < expected ? "it was restored from a backup or created again"
-                                                    : "another writer has taken over, or the sink's state is an older copy"));
+    return fail(
+        SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("the target has {} instead of this sink's commit {}: {}. To write to it from here, run ALTER SINK ... "
+                    "REBUILD",
+                    found.id.empty() ? "no commit" : fmt::format("commit {}", found.number), expected,
+                    found.number < expected ? "it was restored from a backup or created again"
+                                            : "another writer has taken over, or the sink's state is an older copy"));
   }
   if (state_.followed_recovery < required_recovery_) {
     state_.followed_recovery = required_recovery_;

@@ -122,6 +122,8 @@ class SinkConnector {
   // Validates the options and the target for CREATE SINK, and changes nothing. `is_new` is as for open(). Returns a warning about
   // the target or the rows that it already has, or an empty string.
   virtual runtime::Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) = 0;
+  // After check() of a new sink: whether it would delete the rows of an earlier one, although no option asks for that.
+  virtual bool replaces_rows_by_default() const { return false; }
   // Connects and reads the progress. If `is_new`, the sink has no acknowledged commit, and the table may be created or extended.
   virtual runtime::Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) = 0;
 

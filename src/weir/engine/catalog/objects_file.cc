@@ -311,7 +311,7 @@ constexpr std::pair<TableTopic::Fact, std::string_view> kTopicFactNames[] = {
     {TableTopic::Fact::kDefinition, "table"},      {TableTopic::Fact::kReplaceable, "replaceable"},
     {TableTopic::Fact::kOmittedColumn, "omitted"}, {TableTopic::Fact::kDroppedField, "dropped"},
     {TableTopic::Fact::kMovedFrom, "moved"},       {TableTopic::Fact::kOfCopy, "copy"},
-    {TableTopic::Fact::kFormerOutput, "output"}};
+    {TableTopic::Fact::kFormerOutput, "output"},   {TableTopic::Fact::kFormerReceiver, "receiver"}};
 
 // A note is stored as a name with a space, which no topic has, so release 0.3.0 keeps and ignores it.
 std::string stored_table_topic_name(const TableTopic& entry) {

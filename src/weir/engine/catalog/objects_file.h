@@ -158,18 +158,19 @@ struct ObjectEntry {
 // One fact about the topic of a table. It outlives the table.
 struct TableTopic {
   enum class Fact : uint8_t {
-    kCreated,        // for a table whose statement named no topic; no other table adopts it unless its statement names it
-    kTruncated,      // TRUNCATE has removed its rows from their table
-    kMissingValue,   // a table that was dropped or replaced had `value` as the WHEN MISSING value of the field `column`
-    kTopicId,        // the other facts are about the topic with the ID `value`
-    kDefinition,     // `value` is the statement of the table `column`, which no longer reads the topic
-    kReplaceable,    // DROP TABLE without FORCE has removed the table `column`; `value` is a TableStart at that time
-    kOmittedColumn,  // a new definition has omitted the column with the field `column` and the declaration `value`
-    kDroppedField,   // ALTER TABLE has dropped the column with the field `column`
-    kMovedFrom,      // ALTER TABLE has copied the rows of the table `column` here from the topic `value`
-    kOfCopy,         // an isolated load has written to the topic with the ID `value`
-    kFormerOutput,   // a sink or a source that was dropped or edited has written to it
-    kUnknown,        // of a later release; `value` is its text
+    kCreated,         // for a table whose statement named no topic; no other table adopts it unless its statement names it
+    kTruncated,       // TRUNCATE has removed its rows from their table
+    kMissingValue,    // a table that was dropped or replaced had `value` as the WHEN MISSING value of the field `column`
+    kTopicId,         // the other facts are about the topic with the ID `value`
+    kDefinition,      // `value` is the statement of the table `column`, which no longer reads the topic
+    kReplaceable,     // DROP TABLE without FORCE has removed the table `column`; `value` is a TableStart at that time
+    kOmittedColumn,   // a new definition has omitted the column with the field `column` and the declaration `value`
+    kDroppedField,    // ALTER TABLE has dropped the column with the field `column`
+    kMovedFrom,       // ALTER TABLE has copied the rows of the table `column` here from the topic `value`
+    kOfCopy,          // an isolated load has written to the topic with the ID `value`
+    kFormerOutput,    // a sink or a source that was dropped or edited has written to it
+    kFormerReceiver,  // a dropped sink has sent results of its records to the service `column`; see replacing_receiver_of()
+    kUnknown,         // of a later release; `value` is its text
   };
   std::string name;
   bool is_generated = false;  // Weir chose a unique name, and deletes the topic once no object uses it

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/bytes.h"
+#include "weir/base/crc32c.h"
 #include "weir/base/text.h"
 #include "weir/http/url.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -96,6 +98,12 @@ ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefi
   if (sink->connector != nullptr ? !sink->connector->is_append_only : sink->key.has_value()) return Effect::kOverwritesRows;
   const auto starts_at_end = [](const streams::SourceDefinition& source) { return source.range.starts_at_log_end; };
   return next.views.empty() && std::ranges::all_of(next.sources, starts_at_end) ? Effect::kNone : Effect::kRepeatsRecords;
+}
+
+std::string replacing_receiver_of(const DataflowDefinition& output) {
+  const streams::ConnectorSinkDefinition* const sink = output.connector();
+  if (sink == nullptr || sink->stores_progress() || sink->is_append_only || sink->writes_documents()) return "";
+  return fmt::format("{:08x}", crc32c(as_bytes(target_name_of(output))));  // the URL may be secret
 }
 
 std::string target_name_of(const DataflowDefinition& output) {

@@ -24,6 +24,8 @@ bool notifies_old_rows(const DataflowDefinition& output);
 bool has_common_receiver(const DataflowDefinition& one, const DataflowDefinition& other);
 // Null `rebuilt`: it keeps its state, and receives the difference of a view.
 ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt);
+// Identifies the URL of an HTTP sink that begins by voiding the rows which its service has. Empty for any other dataflow.
+std::string replacing_receiver_of(const DataflowDefinition& output);
 // 'topic "a"' or 'table "b"'. Empty for an alert. Never contains a URL, which may be secret.
 std::string target_name_of(const DataflowDefinition& output);
 
