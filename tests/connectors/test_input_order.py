@@ -187,7 +187,7 @@ class ViewsOfOneDatabase(CutTest):
         self.eventually(lambda: self.node.psql("SELECT * FROM pure, direct").stderr, "")
 
     def test_a_paused_alert(self):
-        # Property: a paused alert and a later one fire for a condition that has ended. Fails if they skip to the last cut.
+        # Property: a paused alert fires for a condition that has ended, and a later one does not. Fails if it skips to the last cut.
         self.create_books()
         query = "SELECT id FROM db.debit WHERE n < 0"
         self.node.query(f"CREATE ALERT live AS {query}", f"CREATE ALERT paused AS {query}")
@@ -198,7 +198,7 @@ class ViewsOfOneDatabase(CutTest):
             self.pg(f"UPDATE debit SET n = CASE id WHEN {count} THEN -1 ELSE 0 END")
             self.eventually(lambda: len(self.node.firings("live")), count)
         self.node.query("ALTER ALERT paused RESUME", f"CREATE ALERT later AS {query}")
-        self.eventually(lambda: [len(self.node.firings(name)) for name in ("paused", "later")], [3, 3])
+        self.eventually(lambda: [len(self.node.firings(name)) for name in ("paused", "later")], [3, 1])
 
     def test_a_paused_view(self):
         # Property: readers of two views, or of a view and a table, stay at a common transaction while one view is paused, also

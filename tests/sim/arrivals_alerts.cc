@@ -13,6 +13,7 @@ namespace {
 
 constexpr int64_t kSilenceMs = 12'000;
 constexpr int64_t kAlertResolutionMs = 1'000;
+constexpr int64_t kCatchUpMaxMs = 5'000;  // after the delay of the source; see alert/catch_up.h
 
 // Returns the sorted rows for which the alert `watch` has fired.
 Rows fired_rows(System& system) {
@@ -77,7 +78,7 @@ void run_threshold_alert(Trial& trial) {
     Rows keys;
     for (const Event& event : source.events()) {
       if (event.acknowledged_ms == 0 || (event.is_outlier && !with_outliers) || ++counts[event.key] != threshold) continue;
-      const int64_t reached_ms = std::max(event.acknowledged_ms, source.created_ms());
+      const int64_t reached_ms = std::max(event.acknowledged_ms, source.created_ms() + source.delay_ms() + kCatchUpMaxMs);
       if (system.next_healthy_ms(reached_ms, age_ms) + age_ms <= system.now_ms()) keys.push_back({event.key});
     }
     std::ranges::sort(keys);

@@ -310,15 +310,19 @@ void AlertDataflow::catch_up(TimestampUs time) {
 
 // The first tick takes the loads of tables, whose own times would prolong the period.
 void AlertDataflow::update_catch_up(const Frontier& at) {
-  if (catch_up_.awaits_sources() && tick_ != streams::kNoTime && loads_.have_caught_up(at) && cut_rows_.is_empty())
-    catch_up_.on_caught_up(std::max(until_, rows_.last_deferred_tick().value_or(until_)));
-  catch_up_.expire(until_);
+  if (catch_up_.awaits_sources() && tick_ != streams::kNoTime && loads_.have_caught_up(at) && cut_rows_.is_empty()) {
+    const TickRows::LastTicks last = rows_.last_deferred_ticks();
+    catch_up_.on_caught_up({.tick = std::max(until_, last.of_all),
+                            .events_until = at.now + longest_delay_us(inputs_) + AlertClock::kIdleMinUs,
+                            .table_tick = last.of_keyed});
+  }
+  catch_up_.expire(until_, at.now);
 }
 
 void AlertDataflow::begin_epoch(const Frontier& at) {
   is_finishing_epoch_ = true;
   previous_until_ = until_;
-  if (catch_up_.awaits_sources() && !catch_up_.has_old_rows() && loads_.have_caught_up(at)) catch_up_.on_caught_up(until_);
+  if (catch_up_.awaits_sources() && !catch_up_.has_old_rows() && loads_.have_caught_up(at)) catch_up_.on_caught_up({until_});
   if (has_event_time_) loads_.follows_wall_clock() ? advance_wall_clock(at) : advance_event_time(at);
   stage_ = has_event_time_ ? Stage::kOrder : Stage::kPlanTicks;
 }

@@ -30,14 +30,21 @@ class CatchUp {
   bool awaits_sources() const { return awaits_sources_; }
   void observe(const columnar::Column& timestamps, uint32_t rows);
   bool has_old_rows() const { return has_old_rows_; }
-  void on_caught_up(TimestampUs last_tick);
+  struct LastRows {
+    TimestampUs tick;
+    // One event that is far ahead of the others must not hold back all firings, so events count only until this wall clock time.
+    TimestampUs events_until = INT64_MAX;
+    TimestampUs table_tick = streams::kNoTime;
+  };
+  void on_caught_up(const LastRows& last);
   // Called when all ticks up to `time` have been processed.
-  void expire(TimestampUs time);
+  void expire(TimestampUs time, TimestampUs now);
 
  private:
   streams::Table& metadata_;
   TimestampUs old_before_ = streams::kNoTime;
   TimestampUs end_ = streams::kNoTime;
+  LastRows last_{streams::kNoTime};
   bool awaits_sources_ = false;
   bool has_old_rows_ = false;
 };

@@ -171,14 +171,19 @@ std::optional<TimestampUs> TickRows::first_deferred_tick() const {
   return first != streams::kNoTime && first < INT64_MAX - kTickUs ? std::optional(tick_of(first)) : std::nullopt;
 }
 
-std::optional<TimestampUs> TickRows::last_deferred_tick() const {
-  std::optional<TimestampUs> last;
+TickRows::LastTicks TickRows::last_deferred_ticks() const {
+  LastTicks last;
+  const auto note = [&](size_t input, TimestampUs time) {
+    const TimestampUs tick = tick_of(std::min(time, INT64_MAX - kTickUs));
+    last.of_all = std::max(last.of_all, tick);
+    if (!sources_[input].key.empty()) last.of_keyed = std::max(last.of_keyed, tick);
+  };
+  for (const RowPosition& row : later_) note(batches_[row.batch].input, row.time);
   deferred_.scan({}, [&](std::string_view key, std::string_view) {
-    last = time_of(key);
+    note(static_cast<uint8_t>(key[kTimeBytes]), time_of(key));
     return true;
   });
-  for (const RowPosition& row : later_) last = std::max(last.value_or(row.time), row.time);
-  return last.transform([](TimestampUs time) { return tick_of(std::min(time, INT64_MAX - kTickUs)); });
+  return last;
 }
 
 std::optional<TimestampUs> TickRows::next() const {

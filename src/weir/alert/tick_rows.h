@@ -70,8 +70,12 @@ class TickRows {
   size_t deferred_rows() const { return deferred_.size() + later_.size(); }
   // The tick of the earliest of those.
   std::optional<TimestampUs> first_deferred_tick() const;
-  // The same for the latest. Reads all of them.
-  std::optional<TimestampUs> last_deferred_tick() const;
+  // The same for the latest, and for the latest of a keyed source. Reads all of them.
+  struct LastTicks {
+    TimestampUs of_all = streams::kNoTime;
+    TimestampUs of_keyed = streams::kNoTime;
+  };
+  LastTicks last_deferred_ticks() const;
   streams::Table& table() { return deferred_; }
 
  private:

@@ -55,6 +55,8 @@ describe('alerts and inbox', () => {
     await click(page, 'Create alert');
     await shows(page, /invalid input syntax for type interval/);
     await fill(page, 'Delay', '');
+    // A new alert lists only the rows that still exist.
+    await node.produce('readings', [{ sensor: 'oven', celsius: 35, at: '2020-01-01T04:00:00Z' }]);
     await click(page, 'Create alert');
     await shows(page, /not sent, because their events are more than an hour old/);
     assert.equal((await definition('Too hot')).send_resolved, true);

@@ -70,7 +70,8 @@ class ActiveFiringsTest(AlertTest):
         node.produce(
             "r", [{"value": {"sensor": "a", "celsius": celsius, "at": f"2020-07-01T{at}:00Z"}} for at, celsius in readings]
         )
-        state = """ALERT state AS SELECT * FROM (SELECT DISTINCT ON (sensor) sensor, celsius FROM r ORDER BY sensor, at DESC)
+        state = """ALERT state WITH (history = 'fire') AS SELECT * FROM
+            (SELECT DISTINCT ON (sensor) sensor, celsius FROM r ORDER BY sensor, at DESC)
             AS newest WHERE celsius > 30 KEY (sensor)"""
         node.sql(f"""CREATE SOURCE r (sensor text, celsius int, at timestamptz, WATERMARK FOR at AS at)
               WITH (topic = 'r', format = 'json');

@@ -22,7 +22,9 @@ class AlertCatchUpTest(NodeTest):
     def write(self, table, *rows):
         """Each row is a record's value and its age in seconds."""
         keys = [{"key": str(value["id"])} if "id" in value else {} for value, _ in rows]
-        self.node.produce(table, [key | {"value": value, "timestamp": seconds_ago(age)} for key, (value, age) in zip(keys, rows)])
+        self.node.produce(
+            table, [key | {"value": value, "timestamp": seconds_ago(age)} for key, (value, age) in zip(keys, rows, strict=True)]
+        )
 
     def expect(self, *ids, name="seen"):
         query = f"SELECT data->>'id', state FROM weir.firings WHERE alert = '{name}' ORDER BY 1"
@@ -60,7 +62,8 @@ class AlertCatchUpTest(NodeTest):
     def test_a_lookup_finds_a_row_that_was_updated_later(self):
         self.write("customers", ({"id": 1}, 60), ({"id": 1, "name": "Ann"}, 10))
         self.write("clicks", ({"customer": 1}, 40), ({"customer": 2}, 30))
-        query = "SELECT customer AS id FROM clicks LEFT JOIN customers FOR SYSTEM_TIME AS OF now() c ON c.id = customer WHERE c.id IS NULL"
+        query = """SELECT customer AS id FROM clicks LEFT JOIN customers FOR SYSTEM_TIME AS OF now() c ON c.id = customer
+            WHERE c.id IS NULL"""
         self.node.query(self.alert(query))
         self.expect(2)
         self.node.query(self.alert(query + " AND customer > 0"), "INSERT INTO clicks VALUES (3)")

@@ -1,4 +1,7 @@
-"""User-defined functions, random() and ordered views on a real node. tests/sql/queries compares their results with PostgreSQL's."""
+"""User-defined functions, random() and ordered views on a real node.
+
+tests/sql/queries compares their results with PostgreSQL's.
+"""
 
 import json
 import subprocess

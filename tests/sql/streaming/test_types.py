@@ -1,4 +1,7 @@
-"""real, time, uuid and bytea at the edges: drivers, records and HTTP. tests/sql/queries compares their semantics with PostgreSQL's."""
+"""real, time, uuid and bytea at the edges: drivers, records and HTTP.
+
+tests/sql/queries compares their semantics with PostgreSQL's.
+"""
 
 import datetime
 import json

@@ -60,15 +60,15 @@ class SqlGroupSim : public testing::Test {
   }
 
   Lines ask(size_t member, std::string sql) { return answer_of(world_, *machines_[member], *lives_[member], std::move(sql)); }
-  void execute(size_t member, const std::string& sql) {
-    const std::shared_ptr<Question> question = send(member, sql);
+  void execute(size_t member, const std::string& sql, engine::ExecuteOptions options = {}) {
+    const std::shared_ptr<Question> question = send(member, sql, std::move(options));
     ASSERT_TRUE(world_.run_until_true([&] { return question->answer.has_value(); }, 120s)) << sql;
     ASSERT_TRUE(*question->answer) << sql << ": " << lines_of(*question).front();
     EXPECT_THAT(engine::warnings_text((*question->answer)->back().warnings), testing::Not(testing::HasSubstr("SHOW JOBS")))
         << sql;
   }
-  std::shared_ptr<Question> send(size_t member, std::string sql) {
-    auto question = std::make_shared<Question>(Question{std::move(sql), {}});
+  std::shared_ptr<Question> send(size_t member, std::string sql, engine::ExecuteOptions options = {}) {
+    auto question = std::make_shared<Question>(Question{std::move(sql), {}, std::move(options)});
     machines_[member]->spawn(&EngineLife::put, lives_[member].get(), question);
     return question;
   }

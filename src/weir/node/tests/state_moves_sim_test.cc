@@ -124,7 +124,7 @@ TEST_P(StateMovesSim, an_edit_does_not_touch_the_other_objects) {
   for (const std::string& sql : Lines{"DROP MATERIALIZED VIEW spare", "ALTER SINK copied PAUSE", "ALTER SINK copied RESUME",
                                       totals_as("revenue"), "ALTER SINK shops REBUILD"}) {
     const StateTraffic traffic(world_);
-    execute(0, sql);
+    execute(0, sql, {.accepts = sql.ends_with("REBUILD")});
     sell();
     world_.run_for(2s);
     EXPECT_LT(traffic.bytes, kVisitorBytes / 2) << sql;

@@ -5,7 +5,7 @@ import importlib
 from release.released.a1ebaf20 import definitions as release_3
 from release.released.a1ebaf20.definitions import EMAIL, EVENT_TIME, FINAL, LEVELS, POSTGRES, views_text
 
-release_4 = importlib.import_module("released.25575033.definitions")
+release_4 = importlib.import_module("release.released.25575033.definitions")
 sink = release_4.sink
 
 MYSQL = "connector = 'mysql', url = 'mysql://cdc@127.0.0.1:19010/store'"

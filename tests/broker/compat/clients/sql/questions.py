@@ -1,4 +1,7 @@
-"""The queries that every Python client runs, and the JSON form of their results. See tests/broker/compat/sql_shop.py for the data."""
+"""The queries that every Python client runs, and the JSON form of their results.
+
+See tests/broker/compat/sql_shop.py for the data.
+"""
 
 import datetime
 import decimal
