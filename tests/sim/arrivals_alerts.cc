@@ -106,9 +106,10 @@ void run_silence_alert(Trial& trial) {
   System system(trial, {});
   EventSource source(trial, system, {.idle_timeout_ms = pick(trial.schedule, {15'000, 30'000}), .allows_far_clocks = false});
   source.play(
-      {"CREATE ALERT watch AS SELECT k, (extract(epoch FROM max(at)) * 1000)::bigint AS last_ms FROM events GROUP BY k "
+      {"CREATE ALERT watch WITH (history = 'fire') AS "
+       "SELECT k, (extract(epoch FROM max(at)) * 1000)::bigint AS last_ms FROM events GROUP BY k "
        "HAVING max(at) < now() - INTERVAL '12 seconds' KEY (k); "
-       "CREATE ALERT turns AS SELECT k, k % 2 AS parity, count(*) FROM events GROUP BY k "
+       "CREATE ALERT turns WITH (history = 'fire') AS SELECT k, k % 2 AS parity, count(*) FROM events GROUP BY k "
        "KEY (parity) DELAY '3 seconds' COOLDOWN '2 seconds'"});
   // A fault of the broker can prolong a pause beyond the timeout. Then only the final silence is certain.
   const bool is_exact = source.possibly_late(kDayMs).empty();

@@ -24,12 +24,15 @@ describe('alerts and inbox', () => {
   before(async () => {
     fixture = await node.start();
     const at = (i) => new Date(Date.UTC(2020, 0, 1, 0, 20 * i)).toISOString();
-    await node.produce(
-      'readings',
-      Array.from({ length: 12 }, (_, i) => ({ sensor: 'oven', celsius: i % 2 ? 20 : 35, at: at(i) })),
-    );
-    await node.sql(`CREATE SOURCE readings (sensor text, celsius int, at timestamptz, WATERMARK FOR at AS at)
-      WITH (topic = 'readings', format = 'json')`);
+    // The first test adds a record to `ovens`.
+    for (const topic of ['readings', 'ovens']) {
+      await node.produce(
+        topic,
+        Array.from({ length: 12 }, (_, i) => ({ sensor: 'oven', celsius: i % 2 ? 20 : 35, at: at(i) })),
+      );
+      await node.sql(`CREATE SOURCE ${topic} (sensor text, celsius int, at timestamptz, WATERMARK FOR at AS at)
+        WITH (topic = '${topic}', format = 'json')`);
+    }
   });
   afterEach(() => fixture?.close_pages());
   after(() => node.stop());
@@ -40,7 +43,7 @@ describe('alerts and inbox', () => {
     await shows(page, /No notifications have been sent yet/);
     await click(page, 'Create an alert');
     await fill(page, 'Name', 'Too hot');
-    await fill(page, 'View, source or topic', 'readings');
+    await fill(page, 'View, source or topic', 'ovens');
     await fill(page, 'Value', '30');
     await fill(page, 'To', 'ops@plant.example');
     await backtest(page, /3 e-mails would have been sent[^]*more than an hour old/);
@@ -56,7 +59,7 @@ describe('alerts and inbox', () => {
     await shows(page, /invalid input syntax for type interval/);
     await fill(page, 'Delay', '');
     // A new alert lists only the rows that still exist.
-    await node.produce('readings', [{ sensor: 'oven', celsius: 35, at: '2020-01-01T04:00:00Z' }]);
+    await node.produce('ovens', [{ sensor: 'oven', celsius: 35, at: '2020-01-01T04:00:00Z' }]);
     await click(page, 'Create alert');
     await shows(page, /not sent, because their events are more than an hour old/);
     assert.equal((await definition('Too hot')).send_resolved, true);
