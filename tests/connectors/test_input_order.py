@@ -187,7 +187,7 @@ class ViewsOfOneDatabase(CutTest):
         self.eventually(lambda: self.node.psql("SELECT * FROM pure, direct").stderr, "")
 
     def test_a_paused_alert(self):
-        # Property: a paused alert fires for a condition that has ended, and a later one does not. Fails if it skips to the last cut.
+        # Property: a paused alert fires for a condition that has ended, and a later one does not. Fails if it skips cuts.
         self.create_books()
         query = "SELECT id FROM db.debit WHERE n < 0"
         self.node.query(f"CREATE ALERT live AS {query}", f"CREATE ALERT paused AS {query}")
