@@ -61,7 +61,32 @@ class SinkEdits(NodeTest):
         self.insert(7)
         self.eventually(self.target.items, [{"_op": "upsert", "k": True, "n": 107}])
         self.node.query("DROP SINK out")
-        self.assertRaisesRegex(Failure, "no longer has all", self.node.query, self.sink(total))
+        self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, self.sink(total))
+
+    def test_a_new_sink_does_not_lower_a_total(self):
+        """Fails if a sink overwrites the topic of a dropped one from fewer records, or is rejected although it has them all."""
+        total = "CREATE SINK {} AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1 WITH (topic = 'copy')"
+        self.insert(100)
+        self.node.query(total.format("a"))
+        self.eventually(self.copied, [100])
+        self.node.query("DROP SINK a", total.format("b"), "DROP SINK b")
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.insert(7)
+        self.assertRaisesRegex(Failure, "lacks offsets 0 to 0", self.node.query, total.format("c"))
+        self.node.query("DROP TABLE events", "CREATE TABLE public.events (n int)")
+        self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, total.format("c"))
+        self.node.command("topic", "delete", "copy")
+        self.node.query(total.format("c"))
+
+    def test_a_new_sink_finds_the_history_in_a_view(self):
+        self.insert(100)
+        self.node.query("CREATE MATERIALIZED VIEW total AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1")
+        self.node.query(self.sink("FROM total"))
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}])
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.node.query("DROP SINK out", self.sink("FROM total"), "DROP SINK out")
+        self.node.query("ALTER MATERIALIZED VIEW total REBUILD")
+        self.assertRaisesRegex(Failure, "has not read the older records", self.node.query, self.sink("FROM total"))
 
     def test_an_edited_query_applies_to_new_records(self):
         self.insert(1, 2)

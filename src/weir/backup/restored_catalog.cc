@@ -115,6 +115,7 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
   for (const engine::TableTopic& topic : catalog.objects.table_topics) {
     if (engine::find_table_topic(objects.file.table_topics, topic) == nullptr) objects.file.table_topics.push_back(topic);
   }
+  objects.file.former_sinks.append_range(catalog.objects.former_sinks);
   // Restored topics have the same records, but new IDs.
   std::erase_if(objects.file.table_topics,
                 [](const engine::TableTopic& one) { return one.fact == engine::TableTopic::Fact::kTopicId; });

@@ -36,6 +36,7 @@ struct Status {
   std::vector<std::string> warnings = {};  // conditions that need attention, such as retained WAL
   bool has_stopped_tables = false;         // sources; known only on the owner
   int64_t failing_since_ms = 0;            // since when it has not worked, or has had rejected rows to retry; otherwise 0
+  bool has_no_commit = false;              // sinks: the target is known not to have acknowledged one yet
 };
 
 }  // namespace weir::connect

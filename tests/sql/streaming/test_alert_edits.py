@@ -78,3 +78,24 @@ class AlertEditsTest(AlertTest):
         self.report("b", -1)
         self.report("c")
         self.await_states(a="sent", c="waiting")
+
+    def test_an_incident_alert_loses_no_rows_unasked(self):
+        kind = "kind = 'incident'"
+        self.node.sql(self.statement(f"{EVENTS} DELAY '1 day'", kind))
+        self.report("a")
+        self.await_states(a="waiting")
+        self.delete_records()
+        filtered = self.statement(EVENTS.replace("readings", "readings WHERE n > 0") + " DELAY '1 day'", kind)
+        self.assertRaisesRegex(Failure, "ALTER ALERT hot ACCEPT", self.node.sql, filtered)
+        self.await_states(a="waiting")
+        self.node.sql(f"{filtered}; ALTER ALERT hot ACCEPT")
+        self.report("b")
+        self.eventually(lambda: ("b", "waiting") in self.states())
+
+    def test_a_notification_is_withdrawn_by_default(self):
+        self.receiver.status = 503
+        self.node.sql(self.statement(BY_ROOM, "kind = 'notification'"))
+        self.report("a")
+        self.await_states(a="pending")
+        self.report("a", -1)
+        self.await_states(a="withdrawn")

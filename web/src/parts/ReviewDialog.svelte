@@ -7,6 +7,8 @@
 
   const id = $props.id();
   const has_waiting = $derived(review.changes?.some(({ action }) => action === 'waiting'));
+  // An alert that does not wait takes its new query only if its loss is accepted.
+  const needs_accept = $derived(!has_waiting && review.changes?.some(({ kind, loss }) => kind === 'alert' && loss));
   const open = (dialog: HTMLDialogElement) => dialog.showModal();
 </script>
 
@@ -28,7 +30,7 @@
     {/if}
     <div class="row">
       <button type="button" class="b push" onclick={() => review.decide('cancel')}>Cancel</button>
-      <button type="button" class="b main" onclick={() => review.decide('apply')}>Apply</button>
+      <button type="button" class="b main" onclick={() => review.decide(needs_accept ? 'accept' : 'apply')}>Apply</button>
       {#if has_waiting}
         <button type="button" class="b danger" onclick={() => review.decide('accept')}>Apply and accept</button>
       {/if}

@@ -86,9 +86,12 @@ class LakeSink final : public SinkConnector {
     co_return join_lake_warnings({existing_rows_notice(starts_over), unwritten_columns_notice(*table_), lacks});
   }
 
-  bool replaces_rows_by_default() const override {
-    return write_.is_upsert && options_.if_exists == IfExists::kError && table_->metadata() != nullptr && has_rows();
+  DefaultEffect default_effect() const override {
+    const bool replaces =
+        write_.is_upsert && options_.if_exists == IfExists::kError && table_->metadata() != nullptr && has_rows();
+    return replaces ? DefaultEffect::kReplacesRows : DefaultEffect::kNone;
   }
+  std::string_view existing_rows_choice() const override { return "if_exists = 'append' or 'replace'"; }
 
   Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override {
     WEIR_CO_CHECK(co_await load(is_new, std::move(stop)));

@@ -70,7 +70,12 @@ class PostgresSink final : public SinkConnector {
         table_{std::move(name)} {}
 
   Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) override;
-  bool replaces_rows_by_default() const override { return replaces_rows_ && existing_ == ExistingRows::kDefault; }
+  DefaultEffect default_effect() const override {
+    if (existing_ != ExistingRows::kDefault || !has_rows_) return DefaultEffect::kNone;
+    if (replaces_rows_) return DefaultEffect::kReplacesRows;
+    return rows_.is_append_only ? DefaultEffect::kNone : DefaultEffect::kUpdatesRows;
+  }
+  std::string_view existing_rows_choice() const override { return "existing_rows = 'keep' or 'delete'"; }
   Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override;
   Task<Result<void>> begin(SinkCommit commit, runtime::StopToken stop) override;
   Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) override;

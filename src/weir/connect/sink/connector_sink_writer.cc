@@ -12,6 +12,7 @@
 #include "weir/client/recoveries.h"
 #include "weir/connect/context.h"
 #include "weir/connect/sink/dead_letters.h"
+#include "weir/connect/sink/former_rows.h"
 #include "weir/connect/sink/recovered_target.h"
 #include "weir/connect/sink/target_history.h"
 #include "weir/postgres/server_error.h"
@@ -231,6 +232,8 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   WEIR_CO_TRY(SinkTarget target, co_await connector->open(was_new, stop));
   if (!sink_.definition().connector->stores_progress()) target.progress = outbox.acknowledged_progress();
   if (context_.knows_recoveries()) WEIR_CO_CHECK(co_await follow_recoveries(&target, stop));
+  if (!outbox.has_base() && !sink_.has_lost_state())
+    WEIR_CO_CHECK(check_former_rows(*connector, sink_.definition().connector->former_rows));
   if (!outbox.has_base() && outbox.resumes(target)) {
     const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkOffsetsTimeout), stop};
     WEIR_CO_TRY(const uint64_t missed,

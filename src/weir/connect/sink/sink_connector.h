@@ -122,8 +122,11 @@ class SinkConnector {
   // Validates the options and the target for CREATE SINK, and changes nothing. `is_new` is as for open(). Returns a warning about
   // the target or the rows that it already has, or an empty string.
   virtual runtime::Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) = 0;
-  // After check() of a new sink: whether it would delete the rows of an earlier one, although no option asks for that.
-  virtual bool replaces_rows_by_default() const { return false; }
+  // After check() or open() of a new sink: what it would do to the rows of the target, although no option asks for that.
+  enum class DefaultEffect : uint8_t { kNone, kUpdatesRows, kReplacesRows };
+  virtual DefaultEffect default_effect() const { return DefaultEffect::kNone; }
+  // The option that chooses instead, with its values.
+  virtual std::string_view existing_rows_choice() const { return ""; }
   // Connects and reads the progress. If `is_new`, the sink has no acknowledged commit, and the table may be created or extended.
   virtual runtime::Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) = 0;
 

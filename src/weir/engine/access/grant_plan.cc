@@ -234,7 +234,6 @@ class GrantPlanner {
     for (const AclBinding& acl : plan_.added) {
       if (acl != allowing(acl.principal, kAclRead, prefix, kAclPrefixed)) continue;
       for (const TableTopic& note : objects_.file.table_topics) {
-        if (note.fact == TableTopic::Fact::kFormerReceiver) continue;  // that sink has only read the topic
         if (unused.contains(note.name) && !acls_.contains(allowing(acl.principal, kAclRead, note.name))) opened.insert(note.name);
       }
     }

@@ -9,6 +9,8 @@
 // - The new dataflows of one SQL text share a job. An alert recomputes the views of its own job and subscribes to all others.
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "weir/engine/catalog/objects.h"
@@ -39,10 +41,12 @@ struct EditRequest {
 
 struct ChangePlan {
   Objects next;
-  Names new_dataflows;                // dataflows that start without state
-  std::vector<ObjectChange> changes;  // one for each object that the text names or affects
-  Names mixed_ages = {};              // see Continuation::mixes_ages
-  Names evicted = {};                 // the views that lose an older saved version
+  Names new_dataflows;                                    // dataflows that start without state
+  std::vector<ObjectChange> changes;                      // one for each object that the text names or affects
+  Names mixed_ages = {};                                  // see Continuation::mixes_ages
+  Names evicted = {};                                     // the views that lose an older saved version
+  std::map<std::string, std::string> former_losses = {};  // by sink: why its ObjectEntry::former_rows are irreplaceable
+  Names unaccepted_alerts = {};                           // their new queries lose rows, so the change may only be previewed
 };
 
 // `file` holds the statements after the change. `defined` names the objects that the text creates or replaces.

@@ -11,7 +11,6 @@
 #include "weir/engine/catalog/acl_set.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/read_only_topic.h"
-#include "weir/engine/catalog/state_reuse.h"
 #include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/sql/parser/lexer.h"
@@ -84,15 +83,10 @@ std::vector<sql::Statement> drops_and_tables_in(const sql::SourceText& text) {
   return found;
 }
 
-// Neither a grant on a schema nor a new table may open them unnoticed, nor a new sink void their rows.
+// Neither a grant on a schema nor a new table may open them unnoticed.
 void note_former_outputs(const Objects& before, Objects& next) {
   for (const auto& [name, old] : before.catalog.all()) {
     const sql::ObjectPtr now = next.catalog.find(name);
-    const DataflowDefinition* const dropped = now == nullptr ? before.dataflow(name) : nullptr;
-    if (const std::string receiver = dropped == nullptr ? "" : replacing_receiver_of(*dropped); !receiver.empty()) {
-      for (const std::string& input : input_topics_of(before.catalog, name))
-        TopicNotes(next.file.table_topics, input).set(TableTopic::Fact::kFormerReceiver, receiver);
-    }
     for (const auto topic : {&sql::Object::topic, &sql::Object::dead_letter_topic, &sql::Object::late_topic}) {
       const std::string& written = (*old).*topic;
       const bool is_output = topic != &sql::Object::topic || writes_to_its_topic(*old);

@@ -20,6 +20,7 @@
 
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/continuation.h"
+#include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/saved_versions.h"
 
 namespace weir::engine {
@@ -56,6 +57,10 @@ class EditPlanner {
   // Returns false if the dataflow has to be rebuilt.
   Result<bool> reuse_state(Subject& subject);
 
+  bool is_yet_to_arrive(const ObjectEntry& sink) const;
+  void note_if_leaving(const ObjectEntry& old);
+  Result<void> protect_former_rows(Subject& subject) const;
+  LossContext loss_context() const;
   Result<void> check_new_sink(const ObjectEntry& entry) const;
   Result<void> check_no_renamed_output(const ObjectEntry& entry) const;
   VersionIds awaited_edits(Subject& subject) const;

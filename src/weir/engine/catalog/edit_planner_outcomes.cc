@@ -22,6 +22,7 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.resume = old.resume;
   entry.resent_us = std::max(entry.resent_us, old.resent_us);
   entry.has_lost_state = old.has_lost_state;
+  entry.former_rows = old.former_rows;
   entry.was_unauthorized = old.was_unauthorized;
   entry.history = old.history;
   entry.message_tag = old.message_tag;
@@ -42,8 +43,8 @@ bool skips_view_rows(const DataflowDefinition& dataflow) {
   return alert != nullptr && !alert->notifies_existing && !dataflow.views.empty();
 }
 
-// Whether a rebuild of this sink or alert with loss must wait for ACCEPT. An incident alert that reads only sources has no
-// results to protect, and its new condition is wanted at once.
+// Whether a rebuild of this sink or alert with loss must wait for ACCEPT. An incident alert that reads only sources must not
+// stay on a condition that its user believes to be replaced, so the edit of its query is rejected instead.
 bool protects_results(const DataflowDefinition& running, const DataflowDefinition& wanted, const sql::Object& object) {
   const auto* const alert = std::get_if<alert::Definition>(&running.definition);
   return alert == nullptr || !wanted.views.empty() || alert->policy.withdraws_on_resolve ||
@@ -201,6 +202,7 @@ Result<void> EditPlanner::rebuild(Subject& subject) {
       wait(subject, {{entry.name, old->frozen ? old->frozen->since_us : edit_.id}});
       return {};
     }
+    if (subject.change.loses_records && !subject.is_accepted && old->sql != entry.sql) plan_.unaccepted_alerts.insert(entry.name);
     subject.change.effect = effect_of_rebuild(subject);
     if (rereads_same_rows(subject, wanted)) subject.change.effect = ObjectChange::Effect::kNone;
   }

@@ -23,7 +23,7 @@ void write_resolution(const sql::ResolutionPtr& resolution, codec::JsonWriter& j
 Result<sql::ResolutionPtr> parse_resolution(const codec::JsonValue& object);
 
 // --- version_json.cc ---
-// The stored form of ObjectEntry::history, is_continued and frozen.
+// The stored form of ObjectEntry::history, is_continued, former_rows and frozen, and of ObjectsFile::former_sinks.
 //
 // Format: docs/formats/sql-objects.md.
 //
@@ -32,5 +32,8 @@ Result<sql::ResolutionPtr> parse_resolution(const codec::JsonValue& object);
 // They are fields of the enclosing object.
 void write_version_fields(const ObjectEntry& entry, codec::JsonWriter& json);
 Result<void> parse_version_fields(const codec::JsonValue& object, ObjectEntry& entry);
+
+std::string former_sinks_text(const std::vector<FormerSink>& sinks);
+std::vector<FormerSink> parse_former_sinks(const codec::JsonValue& list);
 
 }  // namespace weir::engine

@@ -1,6 +1,7 @@
 #include "weir/engine/catalog/history_loss.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include <fmt/format.h>
@@ -133,7 +134,34 @@ class LossFinder {
     return "";
   }
 
+  // The old plan is unknown, so each new one stands in for it.
+  std::string compare(const StateHistory& old, const std::vector<ComparedDataflow>& later) {
+    for (const TopicOffsets& first : old.first) {
+      if (!is_read_by(later, first.topic) && !is_intact(first))
+        return "it does not read a topic that the earlier sink has read, and that topic has lost records";
+    }
+    for (const ComparedDataflow& next : later) {
+      const ComparedDataflow was{next.dataflow, &old};
+      for (const streams::SourceDefinition& source : next.dataflow.sources) {
+        if (!std::ranges::contains(old.first, source.topic, &TopicOffsets::topic)) continue;
+        std::string loss =
+            next.history == nullptr ? lost_records(was, next.dataflow, source) : later_start(was, next, source.topic);
+        if (!loss.empty()) return loss;
+      }
+      if (std::string loss = old.lookup_ends.empty() ? "" : changed_lookup(was, next.dataflow); !loss.empty()) return loss;
+    }
+    return old.edited_us == 0 ? "" : "the earlier results were computed by another definition";
+  }
+
  private:
+  bool is_intact(const TopicOffsets& first) {
+    const TopicFacts& topic = facts_.topic(first.topic);
+    if (topic.state != TopicFacts::State::kPresent) return topic.state == TopicFacts::State::kAbsent && first.id.is_zero();
+    const TopicOffsets all = offsets_of_topic({first}, first.topic, topic.partitions.size());
+    return (first.id.is_zero() || first.id == topic.id) &&
+           std::ranges::equal(topic.partitions, all.offsets, std::less_equal(), &TopicFacts::Partition::start);
+  }
+
   static bool is_read_by(const std::vector<ComparedDataflow>& dataflows, const std::string& topic) {
     return std::ranges::any_of(dataflows, [&](const ComparedDataflow& one) {
       return std::ranges::contains(one.dataflow.sources, topic, &streams::SourceDefinition::topic);
@@ -298,6 +326,35 @@ std::string find_loss(const LossContext& context, const ObjectEntry& old, const 
     }
   }
   return old.has_dropped_input() ? "" : finder.abandoned_history(earlier.front(), later);
+}
+
+Histories histories_of(const Objects& objects, const ObjectEntry& entry) {
+  Histories histories;
+  for (const ComparedDataflow& one : old_dataflows(objects, entry)) {
+    StateHistory& history = histories[one.dataflow.name] = *one.history;
+    history.table_ends.clear();
+    // The state of an earlier release lists no topics.
+    for (const streams::SourceDefinition& source : one.dataflow.sources) {
+      if (!std::ranges::contains(history.first, source.topic, &TopicOffsets::topic)) history.first.push_back({source.topic});
+    }
+  }
+  return histories;
+}
+
+std::string find_loss(const LossContext& context, const Histories& old, const DataflowDefinition& wanted) {
+  std::vector<ComparedDataflow> later = next_dataflows(context, wanted);
+  Histories gone = old;
+  std::erase_if(later, [&](const ComparedDataflow& view) {
+    const auto was = gone.find(view.dataflow.name);
+    const bool is_kept = view.history != nullptr && was != gone.end() && was->second.built_us == view.history->built_us;
+    if (is_kept) gone.erase(was);
+    return is_kept;
+  });
+  LossFinder finder(context);
+  for (const auto& [name, history] : gone) {
+    if (std::string loss = finder.compare(history, later); !loss.empty()) return loss;
+  }
+  return "";
 }
 
 std::vector<streams::SourceDefinition> lookup_sources(const Objects& objects, const DataflowDefinition& dataflow,

@@ -4,6 +4,7 @@
 // longer reads counts only if the old version could not be rebuilt from it.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,12 @@ struct LossContext {
 
 // Returns the reason, or an empty string. `old` is a valid dataflow of `before`, and `wanted` starts without state.
 std::string find_loss(const LossContext& context, const ObjectEntry& old, const DataflowDefinition& wanted);
+
+// By name: what the dataflow and the views below it have read.
+using Histories = std::map<std::string, StateHistory>;
+Histories histories_of(const Objects& objects, const ObjectEntry& entry);
+// The same for a dataflow of which only that is left.
+std::string find_loss(const LossContext& context, const Histories& old, const DataflowDefinition& wanted);
 
 // The same for a saved version that was stopped while records were deleted.
 std::string find_gap(const Objects& objects, const ObjectEntry& saved, InputFacts& facts);

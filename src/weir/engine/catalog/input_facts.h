@@ -43,6 +43,7 @@ struct DataflowFacts {
   bool has_rows = true;                  // a view
   bool may_keep_recovered_rows = false;  // a connector sink that was resumed after a recovery with loss
   bool has_undelivered_rows = false;     // a connector sink whose target does not take them now
+  bool has_no_commit = false;            // a connector sink
   streams::TimestampUs watermark = streams::kNoTime;
 };
 

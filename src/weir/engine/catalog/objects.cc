@@ -141,9 +141,10 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     alert->message_tag = entry.message_tag;
     alert->resent_us = entry.resent_us;
   }
-  if (dataflow.connector() != nullptr && entry.resent_us != 0) {
+  if (dataflow.connector() != nullptr && (entry.resent_us != 0 || entry.former_rows != streams::FormerRows::kReplaceable)) {
     auto connector = std::make_shared<streams::ConnectorSinkDefinition>(*dataflow.connector());
     connector->resent_us = entry.resent_us;
+    connector->former_rows = entry.former_rows;
     std::get<streams::SinkDefinition>(dataflow.definition).connector = std::move(connector);
   }
   return dataflow;

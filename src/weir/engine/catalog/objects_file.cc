@@ -311,7 +311,7 @@ constexpr std::pair<TableTopic::Fact, std::string_view> kTopicFactNames[] = {
     {TableTopic::Fact::kDefinition, "table"},      {TableTopic::Fact::kReplaceable, "replaceable"},
     {TableTopic::Fact::kOmittedColumn, "omitted"}, {TableTopic::Fact::kDroppedField, "dropped"},
     {TableTopic::Fact::kMovedFrom, "moved"},       {TableTopic::Fact::kOfCopy, "copy"},
-    {TableTopic::Fact::kFormerOutput, "output"},   {TableTopic::Fact::kFormerReceiver, "receiver"}};
+    {TableTopic::Fact::kFormerOutput, "output"}};
 
 // A note is stored as a name with a space, which no topic has, so release 0.3.0 keeps and ignores it.
 std::string stored_table_topic_name(const TableTopic& entry) {
@@ -392,6 +392,7 @@ std::string text_of(const ObjectsFile& file, EntryTexts* cache) {
       json.begin_object().field("name", stored_table_topic_name(topic)).field("generated", topic.is_generated).end_object();
     text += ",\"table_topics\":" + json.end_array().take();
   }
+  if (!file.former_sinks.empty()) text += ",\"former_sinks\":" + former_sinks_text(file.former_sinks);
   text += "}\n";
   return text;
 }
@@ -444,6 +445,7 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
     TableTopic& topic = file.table_topics.emplace_back(parse_table_topic_name(name));
     topic.is_generated = member_or_null(item, "generated").flag;
   }
+  file.former_sinks = parse_former_sinks(member_or_null(json, "former_sinks"));
   if (version == 1) convert_version_1(file);
   return file;
 }

@@ -19,6 +19,7 @@
 #include "weir/sql/object_kind.h"
 #include "weir/sql/schema_names.h"
 #include "weir/streams/resume_request.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::codec {
 struct JsonValue;
@@ -144,6 +145,7 @@ struct ObjectEntry {
   // Set while a view serves rows that an edit is about to replace: the principals that could read it before the edit.
   std::optional<std::vector<std::string>> earlier_readers = {};
   bool was_unauthorized = false;  // its owner has lacked a permission, and it has not caught up since
+  streams::FormerRows former_rows = streams::FormerRows::kReplaceable;  // of a connector sink, when it was created
 
   const std::string& identity_or_name() const { return identity.empty() ? name : identity; }
   // The job that serves reads.
@@ -158,19 +160,18 @@ struct ObjectEntry {
 // One fact about the topic of a table. It outlives the table.
 struct TableTopic {
   enum class Fact : uint8_t {
-    kCreated,         // for a table whose statement named no topic; no other table adopts it unless its statement names it
-    kTruncated,       // TRUNCATE has removed its rows from their table
-    kMissingValue,    // a table that was dropped or replaced had `value` as the WHEN MISSING value of the field `column`
-    kTopicId,         // the other facts are about the topic with the ID `value`
-    kDefinition,      // `value` is the statement of the table `column`, which no longer reads the topic
-    kReplaceable,     // DROP TABLE without FORCE has removed the table `column`; `value` is a TableStart at that time
-    kOmittedColumn,   // a new definition has omitted the column with the field `column` and the declaration `value`
-    kDroppedField,    // ALTER TABLE has dropped the column with the field `column`
-    kMovedFrom,       // ALTER TABLE has copied the rows of the table `column` here from the topic `value`
-    kOfCopy,          // an isolated load has written to the topic with the ID `value`
-    kFormerOutput,    // a sink or a source that was dropped or edited has written to it
-    kFormerReceiver,  // a dropped sink has sent results of its records to the service `column`; see replacing_receiver_of()
-    kUnknown,         // of a later release; `value` is its text
+    kCreated,        // for a table whose statement named no topic; no other table adopts it unless its statement names it
+    kTruncated,      // TRUNCATE has removed its rows from their table
+    kMissingValue,   // a table that was dropped or replaced had `value` as the WHEN MISSING value of the field `column`
+    kTopicId,        // the other facts are about the topic with the ID `value`
+    kDefinition,     // `value` is the statement of the table `column`, which no longer reads the topic
+    kReplaceable,    // DROP TABLE without FORCE has removed the table `column`; `value` is a TableStart at that time
+    kOmittedColumn,  // a new definition has omitted the column with the field `column` and the declaration `value`
+    kDroppedField,   // ALTER TABLE has dropped the column with the field `column`
+    kMovedFrom,      // ALTER TABLE has copied the rows of the table `column` here from the topic `value`
+    kOfCopy,         // an isolated load has written to the topic with the ID `value`
+    kFormerOutput,   // a sink or a source that was dropped or edited has written to it
+    kUnknown,        // of a later release; `value` is its text
   };
   std::string name;
   bool is_generated = false;  // Weir chose a unique name, and deletes the topic once no object uses it
@@ -182,11 +183,20 @@ struct TableTopic {
 // The entry that states the same fact as `wanted`, whether or not it is generated. Null if there is none.
 const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const TableTopic& wanted);
 
+// What a sink that has left its target had computed the rows there from. See former_sinks.h.
+struct FormerSink {
+  uint32_t target = 0;                                 // a checksum of the part of the target's name that all its spellings share
+  uint32_t location = 0;                               // a checksum of the whole name, which may be secret
+  std::map<std::string, StateHistory> histories = {};  // by name: the sink, and the views below it
+  friend bool operator==(const FormerSink&, const FormerSink&) = default;
+};
+
 struct ObjectsFile {
   uint64_t next_job = 1;
   std::vector<ObjectEntry> objects;
   std::vector<TableTopic> table_topics = {};  // oldest first
   std::vector<ObjectEntry> saved = {};        // frozen versions of views, and dropped outputs; oldest first
+  std::vector<FormerSink> former_sinks = {};  // oldest first
 
   bool is_empty() const { return objects.empty() && saved.empty(); }
 };

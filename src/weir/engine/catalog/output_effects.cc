@@ -5,29 +5,12 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/bytes.h"
-#include "weir/base/crc32c.h"
 #include "weir/base/text.h"
 #include "weir/http/url.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 namespace {
-
-// The part of the target's name that all its spellings share.
-std::string target_stem(const DataflowDefinition& sink) {
-  const streams::ConnectorSinkDefinition& connector = *sink.connector();
-  if (connector.writes_documents()) {
-    const std::string path = http::Url::parse(connector.options.value_of("url")).value_or(http::Url()).target;
-    return path.substr(0, path.find('?'));
-  }
-  if (!connector.stores_progress()) return "";
-  const std::string_view table =
-      connector.options.value_of("table").empty() ? std::string_view(sink.name) : connector.options.value_of("table");
-  std::string stem = ascii_lower(table.substr(table.rfind('.') + 1));
-  std::erase(stem, '"');
-  return stem;
-}
 
 std::set<std::string> receivers_of(const DataflowDefinition& output) {
   std::set<std::string> receivers;
@@ -43,6 +26,20 @@ std::set<std::string> receivers_of(const DataflowDefinition& output) {
 
 bool writes_to_its_topic(const sql::Object& object) {
   return object.kind == sql::ObjectKind::kSink || object.source_connector != nullptr || !object.parent.empty();
+}
+
+std::string target_stem(const DataflowDefinition& sink) {
+  const streams::ConnectorSinkDefinition& connector = *sink.connector();
+  if (connector.writes_documents()) {
+    const std::string path = http::Url::parse(connector.options.value_of("url")).value_or(http::Url()).target;
+    return path.substr(0, path.find('?'));
+  }
+  if (!connector.stores_progress()) return "";
+  const std::string_view table =
+      connector.options.value_of("table").empty() ? std::string_view(sink.name) : connector.options.value_of("table");
+  std::string stem = ascii_lower(table.substr(table.rfind('.') + 1));
+  std::erase(stem, '"');
+  return stem;
 }
 
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
@@ -98,12 +95,6 @@ ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefi
   if (sink->connector != nullptr ? !sink->connector->is_append_only : sink->key.has_value()) return Effect::kOverwritesRows;
   const auto starts_at_end = [](const streams::SourceDefinition& source) { return source.range.starts_at_log_end; };
   return next.views.empty() && std::ranges::all_of(next.sources, starts_at_end) ? Effect::kNone : Effect::kRepeatsRecords;
-}
-
-std::string replacing_receiver_of(const DataflowDefinition& output) {
-  const streams::ConnectorSinkDefinition* const sink = output.connector();
-  if (sink == nullptr || sink->stores_progress() || sink->is_append_only || sink->writes_documents()) return "";
-  return fmt::format("{:08x}", crc32c(as_bytes(target_name_of(output))));  // the URL may be secret
 }
 
 std::string target_name_of(const DataflowDefinition& output) {

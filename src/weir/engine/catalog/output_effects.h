@@ -10,6 +10,8 @@ namespace weir::engine {
 
 // Whether it is a sink, a source with a connector, or a table that such a source captures.
 bool writes_to_its_topic(const sql::Object& object);
+// Of a connector sink: the part of the target's name that all its spellings share.
+std::string target_stem(const DataflowDefinition& sink);
 // Always true for two alerts.
 bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next);
 // Also true for another spelling of the target, and for any two URLs that may lead to the same service.
@@ -24,8 +26,6 @@ bool notifies_old_rows(const DataflowDefinition& output);
 bool has_common_receiver(const DataflowDefinition& one, const DataflowDefinition& other);
 // Null `rebuilt`: it keeps its state, and receives the difference of a view.
 ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt);
-// Identifies the URL of an HTTP sink that begins by voiding the rows which its service has. Empty for any other dataflow.
-std::string replacing_receiver_of(const DataflowDefinition& output);
 // 'topic "a"' or 'table "b"'. Empty for an alert. Never contains a URL, which may be secret.
 std::string target_name_of(const DataflowDefinition& output);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "weir/codec/json.h"
 #include "weir/codec/json_members.h"
@@ -12,6 +13,8 @@ namespace {
 // By FrozenVersion::Cause.
 constexpr std::array<std::string_view, 6> kFrozenCauseNames = {"rebuilt",  "dropped",  "from_now_on",
                                                                "narrowed", "reverted", "input"};
+// By streams::FormerRows.
+constexpr std::array<std::string_view, 3> kFormerRowsNames = {"", "unknown", "irreplaceable"};
 
 void write_topic_offsets(std::string_view key, const std::vector<TopicOffsets>& topics, codec::JsonWriter& json) {
   if (topics.empty()) return;
@@ -35,6 +38,23 @@ std::vector<TopicOffsets> parse_topic_offsets(const codec::JsonValue& list) {
   return topics;
 }
 
+void write_history(std::string_view key, const StateHistory& history, codec::JsonWriter& json) {
+  json.key(key).begin_object().field("built", history.built_us);
+  if (history.edited_us != 0) json.field("edited", history.edited_us);
+  write_topic_offsets("first", history.first, json);
+  write_topic_offsets("lookup_ends", history.lookup_ends, json);
+  write_topic_offsets("table_ends", history.table_ends, json);
+  json.end_object();
+}
+
+StateHistory parse_history(const codec::JsonValue& history) {
+  return {.built_us = member_or_null(history, "built").whole.value_or(0),
+          .first = parse_topic_offsets(member_or_null(history, "first")),
+          .lookup_ends = parse_topic_offsets(member_or_null(history, "lookup_ends")),
+          .edited_us = member_or_null(history, "edited").whole.value_or(0),
+          .table_ends = parse_topic_offsets(member_or_null(history, "table_ends"))};
+}
+
 void write_version_ids(std::string_view key, const VersionIds& ids, codec::JsonWriter& json) {
   if (ids.empty()) return;
   json.key(key).begin_object();
@@ -51,14 +71,9 @@ VersionIds parse_version_ids(const codec::JsonValue& object) {
 }  // namespace
 
 void write_version_fields(const ObjectEntry& entry, codec::JsonWriter& json) {
-  if (entry.history != StateHistory()) {
-    json.key("history").begin_object().field("built", entry.history.built_us);
-    if (entry.history.edited_us != 0) json.field("edited", entry.history.edited_us);
-    write_topic_offsets("first", entry.history.first, json);
-    write_topic_offsets("lookup_ends", entry.history.lookup_ends, json);
-    write_topic_offsets("table_ends", entry.history.table_ends, json);
-    json.end_object();
-  }
+  if (entry.history != StateHistory()) write_history("history", entry.history, json);
+  if (entry.former_rows != streams::FormerRows::kReplaceable)
+    json.field("former_rows", kFormerRowsNames[std::to_underlying(entry.former_rows)]);
   if (entry.is_continued) json.field("continued", true);
   if (!entry.frozen) return;
   json.key("frozen").begin_object().field("since", entry.frozen->since_us);
@@ -69,12 +84,10 @@ void write_version_fields(const ObjectEntry& entry, codec::JsonWriter& json) {
 }
 
 Result<void> parse_version_fields(const codec::JsonValue& object, ObjectEntry& entry) {
-  const codec::JsonValue& history = member_or_null(object, "history");
-  entry.history = {.built_us = member_or_null(history, "built").whole.value_or(0),
-                   .first = parse_topic_offsets(member_or_null(history, "first")),
-                   .lookup_ends = parse_topic_offsets(member_or_null(history, "lookup_ends")),
-                   .edited_us = member_or_null(history, "edited").whole.value_or(0),
-                   .table_ends = parse_topic_offsets(member_or_null(history, "table_ends"))};
+  entry.history = parse_history(member_or_null(object, "history"));
+  const auto* const former_rows = std::ranges::find(kFormerRowsNames, member_or_null(object, "former_rows").text);
+  if (former_rows == kFormerRowsNames.end()) return fail(ErrorCode::kMalformedFile, "field \"former_rows\" has an unknown value");
+  entry.former_rows = static_cast<streams::FormerRows>(former_rows - kFormerRowsNames.begin());
   entry.is_continued = member_or_null(object, "continued").flag;
   const codec::JsonValue* const frozen = object.field("frozen");
   if (frozen == nullptr) return {};
@@ -88,6 +101,28 @@ Result<void> parse_version_fields(const codec::JsonValue& object, ObjectEntry& e
                   .awaited = parse_version_ids(member_or_null(*frozen, "awaited"))};
   for (const codec::JsonValue& name : member_or_null(*frozen, "edited").items) entry.frozen->edited.push_back(name.text);
   return {};
+}
+
+std::string former_sinks_text(const std::vector<FormerSink>& sinks) {
+  codec::JsonWriter json;
+  json.begin_array();
+  for (const FormerSink& sink : sinks) {
+    json.begin_object().field("target", int64_t{sink.target}).field("location", int64_t{sink.location});
+    json.key("histories").begin_object();
+    for (const auto& [name, history] : sink.histories) write_history(name, history, json);
+    json.end_object().end_object();
+  }
+  return json.end_array().take();
+}
+
+std::vector<FormerSink> parse_former_sinks(const codec::JsonValue& list) {
+  std::vector<FormerSink> sinks;
+  for (const codec::JsonValue& item : list.items) {
+    FormerSink& sink = sinks.emplace_back(static_cast<uint32_t>(member_or_null(item, "target").whole.value_or(0)),
+                                          static_cast<uint32_t>(member_or_null(item, "location").whole.value_or(0)));
+    for (const auto& field : member_or_null(item, "histories").fields) sink.histories[field.name] = parse_history(field.value);
+  }
+  return sinks;
 }
 
 }  // namespace weir::engine

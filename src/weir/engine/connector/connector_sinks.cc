@@ -1,17 +1,13 @@
 #include "weir/engine/connector/connector_sinks.h"
 
-#include <algorithm>
 #include <memory>
 
 #include <fmt/core.h>
 
 #include "weir/connect/sink/connector_sink_writer.h"
-#include "weir/engine/catalog/output_effects.h"
-#include "weir/engine/catalog/state_reuse.h"
-#include "weir/engine/catalog/topic_extent.h"
+#include "weir/connect/sink/former_rows.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/connector/sink_loop.h"
-#include "weir/engine/query_error.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -57,44 +53,11 @@ std::string late_start_warning(const DataflowDefinition& sink) {
   return "";
 }
 
-// A service cannot be asked whether it has the rows of an earlier sink.
-bool replaces_former_rows(const Objects& before, const DataflowDefinition& sink) {
-  const std::string receiver = replacing_receiver_of(sink);
-  const DataflowDefinition* const old = before.dataflow(sink.name);
-  const auto is_noted = [&](const TableTopic& note) {
-    return note.fact == TableTopic::Fact::kFormerReceiver && note.column == receiver;
-  };
-  return !receiver.empty() &&
-         ((old != nullptr && replacing_receiver_of(*old) == receiver) || std::ranges::any_of(before.file.table_topics, is_noted));
-}
-
-// A rebuilt sink is compared with its state instead (edit_planner.h). The views that exist already have their history.
-Task<Result<void>> check_has_all_records(EngineContext* context, const ChangePlan* plan, std::string sink) {
-  Names readers = dependencies_of(plan->next.catalog, sink);
-  readers.insert(sink);
-  Names topics;
-  for (const std::string& name : readers) {
-    if (!plan->new_dataflows.contains(name)) continue;
-    for (const streams::SourceDefinition& source : plan->next.dataflow(name)->sources) topics.insert(source.topic);
-  }
-  for (const std::string& topic : topics) {
-    WEIR_CO_TRY(const TopicExtent extent, co_await read_topic_extent(context, topic));
-    if (std::ranges::all_of(extent.starts, [](int64_t start) { return start == 0; })) continue;
-    co_return fail(query_error(
-        SqlState::kObjectNotInPrerequisiteState,
-        fmt::format("sink \"{}\" would replace the rows of an earlier sink, but topic \"{}\" no longer has all of its records",
-                    sink, topic),
-        "Use another target, choose with existing_rows (PostgreSQL) or if_exists (lake), or accept it with weir sql load "
-        "--yes."));
-  }
-  co_return Result<void>();
-}
-
 }  // namespace
 
 Task<Result<void>> check_connector_sinks(EngineContext* context, const DeploymentStatus* deployment, std::string_view sql,
-                                         const std::vector<sql::Prepared>* prepared, const ChangePlan* plan,
-                                         const EditRequest* edit, bool is_restricted, std::vector<StatementResult>* results) {
+                                         const std::vector<sql::Prepared>* prepared, const ChangePlan* plan, bool is_restricted,
+                                         std::vector<StatementResult>* results) {
   using Action = ObjectChange::Action;
   for (const ObjectChange& change : plan->changes) {
     const streams::SinkDefinition* sink = connector_sink_named(plan->next, change.name);
@@ -122,11 +85,11 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, const Deploymen
     const bool is_new = plan->new_dataflows.contains(change.name) || awaits_first_commit(*deployment, change.name);
     Result<std::string> checked = co_await (*connector)->check(is_new, context->stop.token());
     if (is_stated && !checked && !connect::is_transient(checked.error())) co_return fail(checked.error().within(subject));
-    const bool is_created = change.action == Action::kCreated || edit->dropped.contains(change.name);
-    if (is_created && !edit->accepts_all &&
-        ((checked && (*connector)->replaces_rows_by_default()) ||
-         replaces_former_rows(deployment->objects(), *plan->next.dataflow(change.name))))
-      WEIR_CO_CHECK(co_await check_has_all_records(context, plan, change.name));
+    if (const auto loss = plan->former_losses.find(change.name); checked && loss != plan->former_losses.end()) {
+      const streams::FormerRows former = plan->next.entry(change.name)->former_rows;
+      if (auto kept = connect::check_former_rows(**connector, former, is_restricted ? "" : loss->second); !kept)
+        co_return fail(kept.error().within(subject));
+    }
     // Advice about existing rows would harm a table that the sink reads.
     if (std::string loop = sink_loop_warning(plan->next, change.name); checked && !loop.empty()) *checked = std::move(loop);
     if (checked && checked->empty()) continue;

@@ -18,8 +18,8 @@ inline constexpr Duration kSinkFlushTimeMax = 20s;
 // problem of a sink that is rebuilt only because its input changes. The warning about such a sink omits its target and the reason
 // if the caller `is_restricted`. Errors: 55000 if a new sink would replace rows that it cannot compute again.
 Task<Result<void>> check_connector_sinks(EngineContext* context, const DeploymentStatus* deployment, std::string_view sql,
-                                         const std::vector<sql::Prepared>* prepared, const ChangePlan* plan,
-                                         const EditRequest* edit, bool is_restricted, std::vector<StatementResult>* results);
+                                         const std::vector<sql::Prepared>* prepared, const ChangePlan* plan, bool is_restricted,
+                                         std::vector<StatementResult>* results);
 
 // Null unless `name` is a valid sink with a connector.
 const streams::SinkDefinition* connector_sink_named(const Objects& objects, std::string_view name);

@@ -92,6 +92,8 @@ Task<void> report_missing_fields(EngineContext* context, const ObjectStore* stor
 uint64_t new_message_tag(const std::vector<sql::Prepared>& prepared, runtime::Environment& env);
 // An alert that is stored already stays valid, even if a later release would reject its notifications.
 Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before, std::string_view console_url);
+// Rejects ChangePlan::unaccepted_alerts.
+Result<void> check_alert_losses(const ChangePlan& plan);
 std::vector<DataflowDefinition> new_notifying_alerts(const ChangePlan& plan);
 
 // --- recovered_outputs.cc ---

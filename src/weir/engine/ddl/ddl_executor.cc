@@ -284,6 +284,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
   WEIR_CO_CHECK(check_table_switch(store_.objects(), *plan, visible, edit));
   const std::string hidden = hidden_effects_warning(plan->changes, visible);
   plan->changes = std::move(visible);
+  if (!options.dry_run) WEIR_CO_CHECK(check_alert_losses(*plan));
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warnings, hidden);
   append_warning(text.results.back().warnings, input->unit.warning);
@@ -292,7 +293,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_resolved(ChangeT
     append_warning(text.results[i].warnings, old_keys_warning(text.prepared[i], *plan, *deployment_));
   WEIR_CO_CHECK(co_await check_recovered_outputs(&context_, &store_.objects(), &*plan, options.accepts || options.dry_run,
                                                  &text.results.back().warnings));
-  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan, &edit,
+  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, input->original};
   WEIR_CO_CHECK(check_table_changes(change));

@@ -117,6 +117,7 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
       .has_rows = report->rows > 0 || !report->is_open || report->is_paused,
       .has_undelivered_rows =
           report->connector && report->connector->lag_records > 0 && report->connector->state != connect::State::kRunning,
+      .has_no_commit = report->connector && report->connector->has_no_commit,
       .watermark = status.frontier.watermark};
   for (const streams::RowIssue& issue : status.issues) {
     if (!issue.view.empty() || issue.kind == streams::RowIssue::Kind::kDoubt) continue;

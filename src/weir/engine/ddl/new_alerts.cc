@@ -2,7 +2,11 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "weir/alert/delivery/messages.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/query_error.h"
 
 namespace weir::engine {
 
@@ -20,6 +24,18 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before, std
       continue;
     WEIR_CHECK(alert::check_console_url(std::get<alert::Definition>(dataflow->definition), console_url));
     WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->definition)));
+  }
+  return {};
+}
+
+Result<void> check_alert_losses(const ChangePlan& plan) {
+  for (const ObjectChange& change : plan.changes) {
+    if (!plan.unaccepted_alerts.contains(change.name)) continue;
+    return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
+                            fmt::format("the new query of alert \"{}\" would lose rows, and their waiting firings{}", change.name,
+                                        change.loss.empty() ? "" : ": " + change.loss),
+                            fmt::format("To accept the loss, add {} to this request, or use weir sql load --yes.",
+                                        alter_statement(*plan.next.entry(change.name), "ACCEPT"))));
   }
   return {};
 }

@@ -121,6 +121,7 @@ Result<void> merge_directory(const DirectoryObjects& directory, CatalogState& ca
   for (const TableTopic& topic : stored.table_topics) {
     if (find_table_topic(catalog.objects.table_topics, topic) == nullptr) next.objects.table_topics.push_back(topic);
   }
+  next.objects.former_sinks.append_range(stored.former_sinks);
   const Objects merged = Objects::of(next.objects);
   WEIR_CHECK(check_merged_plans(directory.objects, merged, catalog.objects));
   const Result<void> pinned = pin_local_objects(merged, directory.member, next);

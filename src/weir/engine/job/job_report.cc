@@ -106,7 +106,7 @@ class ReportCoder {
     text(status.connector);
     text(status.last_error);
     list(status.warnings);
-    numbers(status.has_stopped_tables, status.failing_since_ms);
+    numbers(status.has_stopped_tables, status.failing_since_ms, status.has_no_commit);
   }
   void code(streams::JobStatus& status) {
     ErrorCode failure = status.failure ? status.failure->code() : ErrorCode::kNone;

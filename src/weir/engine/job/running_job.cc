@@ -378,6 +378,7 @@ std::optional<connect::Status> RunningJob::connector_sink_status(std::string_vie
     status = writer->status();
   else if (is_open_)
     status.lag_records = static_cast<int64_t>(sink->unsent_rows());
+  status.has_no_commit = is_open_ && sink->outbox().is_new();
   if (const std::optional<Error> reason = stop_reason(name)) {
     status.state = is_paused() ? connect::State::kPaused : connect::State::kFailed;
     if (is_paused()) status.failing_since_ms = 0;

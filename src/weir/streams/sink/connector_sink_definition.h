@@ -11,10 +11,18 @@ namespace weir::streams {
 // The option on_error: what happens to a row that the target rejects.
 enum class OnRejection : uint8_t { kRetry, kStop, kDeadLetter };
 
+// What is known about the rows that earlier sinks have left in the target of a new one.
+enum class FormerRows : uint8_t {
+  kReplaceable,    // the sink computes them again, or a user has accepted their loss
+  kUnknown,        // the catalog has no record of such a sink
+  kIrreplaceable,  // the sink lacks records from which they were computed
+};
+
 struct ConnectorSinkDefinition {
   ConnectorOptions options;       // without those that the binder reads: on_error, dead_letter_topic and the state options
   std::string dead_letter_topic;  // empty unless `on_rejection` is kDeadLetter
   OnRejection on_rejection = OnRejection::kRetry;
+  FormerRows former_rows = FormerRows::kReplaceable;
   int64_t resent_us = 0;        // the time of its last RESEND, or 0
   bool is_append_only = false;  // the sink never updates or deletes a row; it then has no key
   // Each row derives from one source record, so a rebuilt sink can skip the records whose rows the target already has.
