@@ -50,7 +50,7 @@ CREATE MATERIALIZED VIEW also_viewed WITH (allowed_lateness = '1 hour') AS
   WHERE place <= 3;
 
 -- Offer a discount, at most once a week, to a shopper who views a product five times and does not buy it within 20 seconds
-CREATE ALERT hesitant_shopper WITH (kind = 'notification', on_resolve = 'withdraw', history = 'fire') AS
+CREATE ALERT hesitant_shopper WITH (kind = 'notification', history = 'fire') AS
   WITH hesitant AS (
     SELECT user_id, product_id, product, count(*) FILTER (WHERE event = 'view') AS looks
     FROM events GROUP BY user_id, product_id, product

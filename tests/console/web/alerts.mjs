@@ -153,8 +153,9 @@ describe('alerts and inbox', () => {
     };
     const added = { reply_to: 'help@plant.example', unsubscribe_url: 'https://plant.example/stop/{{sensor}}' };
     const { options, notifications } = await edit('notification', '4 hours', true, ...Object.values(added));
-    assert.deepEqual(options, { ...saved.options, kind: 'notification', remind_every: '4 hours', on_resolve: 'withdraw' });
+    assert.deepEqual(options, { ...saved.options, kind: 'notification', remind_every: '4 hours' });
     assert.deepEqual(notifications[0].arguments, { to: 'a@plant.example', ...added });
+    assert.equal((await edit('notification', '', false, '', '')).options.on_resolve, 'send');
     assert.deepEqual(await edit('incident', '', false, '', ''), saved);
     await node.sql('DROP ALERT offer');
   });

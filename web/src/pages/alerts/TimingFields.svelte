@@ -10,6 +10,8 @@
     if (value.trim()) alert.options[name] = value;
     else delete alert.options[name];
   };
+  const default_on_resolve = $derived(alert.options.kind === 'notification' ? 'withdraw' : 'send');
+  const set_on_resolve = (choice: string) => set_option('on_resolve', choice === default_on_resolve ? '' : choice);
 </script>
 
 <section class="s" aria-labelledby="form-timing">
@@ -53,7 +55,8 @@
     <input
       type="checkbox"
       bind:checked={
-        () => alert.options.on_resolve === 'withdraw', (is_on) => set_option('on_resolve', is_on ? 'withdraw' : '')
+        () => (alert.options.on_resolve ?? default_on_resolve) === 'withdraw',
+        (is_on) => set_on_resolve(is_on ? 'withdraw' : 'send')
       } />Withdraw unsent messages when the condition has resolved
   </label>
 </section>

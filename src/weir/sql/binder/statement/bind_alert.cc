@@ -279,6 +279,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   alert.plan = object->physical_plan;
   if (statement.key && context.catalog.rules().tracks_alert_rows) alert.row_key = alert_row_key(alert, query);
   alert.backdates_table_loads = context.catalog.rules().backdates_table_loads;
+  if (find_option(statement.options, "on_resolve") == nullptr)
+    alert.withdraws_on_resolve = alert.kind == AlertKind::kNotification && !object->is_append_only;
   WEIR_CHECK(bind_notification_policy(text, statement, *object, alert));
   alert.object = std::move(object);
   return Prepared{.tag = "CREATE ALERT", .what = std::move(alert)};
