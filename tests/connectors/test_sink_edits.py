@@ -60,8 +60,11 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink(total, ", on_change = 'keep_history'"))
         self.insert(7)
         self.eventually(self.target.items, [{"_op": "upsert", "k": True, "n": 107}])
+        second = self.sink(total).replace("SINK out", "SINK second")
+        self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, second)
         self.node.query("DROP SINK out")
-        self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, self.sink(total))
+        for statement in (self.sink(total), self.sink(total).replace("127.0.0.1", "localhost")):
+            self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, statement)
 
     def test_a_new_sink_does_not_lower_a_total(self):
         """Fails if a sink overwrites the topic of a dropped one from fewer records, or is rejected although it has them all."""

@@ -1,13 +1,16 @@
 #include "weir/engine/catalog/former_sinks.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/crc32c.h"
 #include "weir/engine/catalog/output_effects.h"
+#include "weir/engine/catalog/state_reuse.h"
 
 namespace weir::engine {
 namespace {
@@ -24,11 +27,29 @@ bool may_replace_rows(const DataflowDefinition& sink) {
 }
 
 uint32_t target_checksum(const DataflowDefinition& sink) {
-  return crc32c(as_bytes(has_table_as_target(sink) ? target_stem(sink) : target_name_of(sink)));
+  return crc32c(as_bytes(sink.connector() != nullptr ? target_stem(sink) : target_name_of(sink)));
 }
 
 uint32_t location_checksum(const DataflowDefinition& sink) {
   return crc32c(as_bytes(target_name_of(sink) + (has_table_as_target(sink) ? sink.connector()->location_text() : "")));
+}
+
+// The other sinks that remain at a target, as if they had left it.
+std::vector<FormerSink> running_sinks_at(uint32_t target, const LossContext& context, const std::string& except) {
+  std::vector<FormerSink> sinks;
+  for (const ObjectEntry& entry : context.before.file.objects) {
+    if (entry.kind != sql::ObjectKind::kSink || entry.name == except || context.next.entry(entry.name) == nullptr) continue;
+    const DataflowDefinition* const sink = context.before.dataflow(entry);
+    if (sink != nullptr && target_checksum(*sink) == target) note_former_sink(context.before, entry, sinks);
+  }
+  return sinks;
+}
+
+// A sink that may have written elsewhere, or that shares the target, matters only for the rows of common inputs.
+void keep_only_topics(const Names& topics, Histories& histories) {
+  for (auto& [name, history] : histories)
+    std::erase_if(history.first, [&](const TopicOffsets& first) { return !topics.contains(first.topic); });
+  std::erase_if(histories, [](const auto& named) { return named.second.first.empty(); });
 }
 
 }  // namespace
@@ -56,11 +77,16 @@ FormerRowsVerdict judge_former_rows(const LossContext& context, const DataflowDe
   if (!may_replace_rows(sink)) return {FormerRows::kReplaceable};
   FormerRowsVerdict verdict;
   const uint32_t target = target_checksum(sink);
-  for (const FormerSink& former : context.next.file.former_sinks) {
-    if (former.target != target) continue;
-    if (std::string loss = find_loss(context, former.histories, sink); !loss.empty())
+  std::vector<FormerSink> others = running_sinks_at(target, context, sink.name);
+  const size_t running = others.size();
+  std::ranges::copy_if(context.next.file.former_sinks, std::back_inserter(others),
+                       [target](const FormerSink& one) { return one.target == target; });
+  for (size_t i = 0; i < others.size(); ++i) {
+    const bool is_predecessor = i >= running && others[i].location == location_checksum(sink);
+    if (!is_predecessor) keep_only_topics(input_topics_of(context.next.catalog, sink.name), others[i].histories);
+    if (std::string loss = find_loss(context, others[i].histories, sink); !loss.empty())
       return {FormerRows::kIrreplaceable, std::move(loss)};
-    if (former.location == location_checksum(sink)) verdict.rows = FormerRows::kReplaceable;
+    if (is_predecessor) verdict.rows = FormerRows::kReplaceable;
   }
   return verdict;
 }

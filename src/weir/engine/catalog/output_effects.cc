@@ -30,11 +30,10 @@ bool writes_to_its_topic(const sql::Object& object) {
 
 std::string target_stem(const DataflowDefinition& sink) {
   const streams::ConnectorSinkDefinition& connector = *sink.connector();
-  if (connector.writes_documents()) {
+  if (!connector.stores_progress()) {
     const std::string path = http::Url::parse(connector.options.value_of("url")).value_or(http::Url()).target;
     return path.substr(0, path.find('?'));
   }
-  if (!connector.stores_progress()) return "";
   const std::string_view table =
       connector.options.value_of("table").empty() ? std::string_view(sink.name) : connector.options.value_of("table");
   std::string stem = ascii_lower(table.substr(table.rfind('.') + 1));
@@ -49,7 +48,11 @@ bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& ne
 
 bool may_have_same_target(const DataflowDefinition& old, const DataflowDefinition& next) {
   if (has_same_target(old, next)) return true;
-  return old.connector() != nullptr && !has_other_connector(old, next) && target_stem(old) == target_stem(next);
+  if (old.connector() == nullptr || has_other_connector(old, next)) return false;
+  const auto is_service = [](const DataflowDefinition& sink) {
+    return !sink.connector()->stores_progress() && !sink.connector()->writes_documents();
+  };
+  return (is_service(old) && is_service(next)) || target_stem(old) == target_stem(next);
 }
 
 bool has_other_connector(const DataflowDefinition& old, const DataflowDefinition& next) {
