@@ -10,6 +10,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/failure.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
@@ -31,6 +32,7 @@ class PercentileBucket final : public Compound {
       values->is_null(row) ? result.add_null() : result.add(rounded(values->get<double>(row)));
     return result.finish();
   }
+  ExpressionForm form() const override { return {PercentileBucketForm{}}; }
   std::string text() const override { return arguments()[0]->text(); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     return std::make_shared<PercentileBucket>(substitute_arguments(by));
@@ -149,6 +151,11 @@ Result<Aggregate> make_pair_aggregate(const std::string& name, const ExpressionP
 Result<Aggregate> make_float_variance(bool is_population, ExpressionPtr value, ExpressionPtr filter) {
   return extended_aggregate({.function = AggregateExtension::Function::kVariance, .name = is_population ? "var_pop" : "var_samp"},
                             std::move(value), std::move(filter), {TypeKind::kFloat8});
+}
+
+ExpressionPtr restore(const PercentileBucketForm& /*form*/, const Type& /*type*/, Operands operands) {
+  if (operands.size() != 1 || !have_kind(operands, TypeKind::kFloat8)) return nullptr;
+  return std::make_shared<PercentileBucket>(std::move(operands));
 }
 
 }  // namespace weir::columnar

@@ -10,6 +10,7 @@
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/parameter.h"
@@ -116,6 +117,7 @@ class ArrayCall final : public Compound {
       }
     });
   }
+  ExpressionForm form() const override { return {ArrayCallForm{std::string(function_.name), zone_.context()}}; }
   std::string text() const override {
     const std::vector<std::string> texts = argument_texts(arguments());
     if (function_.name == "array") return fmt::format("ARRAY[{}]", fmt::join(texts, ", "));
@@ -159,6 +161,7 @@ class ArrayCast final : public Compound {
       errors.push_back(std::move(*error));
     });
   }
+  ExpressionForm form() const override { return {ArrayCastForm{element_, zone_.context()}}; }
   std::string text() const override { return zone_.annotated(fmt::format("{}::{}", arguments()[0]->text(), name_of(type()))); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     const TimeZoneScope zone(zone_.context());
@@ -215,6 +218,7 @@ class Quantified final : public Compound {
       if (scope.is_interrupted()) errors.push_back({row, SqlState::kProgramLimitExceeded, kRowWorkExceeded});
     });
   }
+  ExpressionForm form() const override { return {QuantifiedForm{test_, is_all_, zone_.context()}}; }
   std::string text() const override {
     const std::string test = test_->text();
     return fmt::format("({} {} {}: {})", arguments()[0]->text(), is_all_ ? "ALL" : "ANY", arguments()[1]->text(), test);
@@ -454,6 +458,26 @@ Result<ExpressionPtr> make_quantified(std::string_view comparison, ExpressionPtr
   if (test->type().kind != TypeKind::kBoolean)
     return fail(SqlState::kWrongObjectType, "op ANY/ALL (array) requires operator to yield boolean");
   return folded_call(std::make_shared<Quantified>(std::move(value), std::move(array), std::move(test), is_all));
+}
+
+ExpressionPtr restore(const ArrayCallForm& form, const Type& type, Operands operands) {
+  const ArrayFunction* const function = find_array_function(form.function, operands);
+  if (function == nullptr || operands.size() < function->arguments_min || operands.size() > function->arguments_max)
+    return nullptr;
+  const TimeZoneScope zone(form.context);
+  return std::make_shared<ArrayCall>(*function, std::move(operands), type);
+}
+
+ExpressionPtr restore(const ArrayCastForm& form, const Type& type, Operands operands) {
+  if (operands.size() != 1 || (form.element != nullptr) != (type.kind == TypeKind::kArray)) return nullptr;
+  const TimeZoneScope zone(form.context);
+  return std::make_shared<ArrayCast>(std::move(operands[0]), type, form.element);
+}
+
+ExpressionPtr restore(const QuantifiedForm& form, const Type& /*type*/, Operands operands) {
+  if (operands.size() != 2 || operands[1]->type().kind != TypeKind::kArray || form.test == nullptr) return nullptr;
+  const TimeZoneScope zone(form.context);
+  return std::make_shared<Quantified>(std::move(operands[0]), std::move(operands[1]), form.test, form.is_all);
 }
 
 }  // namespace weir::columnar

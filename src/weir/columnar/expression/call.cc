@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/revised_name.h"
 #include "weir/columnar/functions/each.h"
@@ -107,6 +108,7 @@ class Call final : public Compound {
     clear_nulls(*result);
     return result;
   }
+  ExpressionForm form() const override { return {CallForm{std::string(function_.name), function_.revision, zone_.context()}}; }
   std::string text() const override {
     if (!function_.plan_name.empty()) return call_text(function_.plan_name, arguments());
     if (function_.name != kCast)
@@ -159,6 +161,15 @@ ExpressionPtr apply(const Function& function, std::vector<ExpressionPtr> argumen
     if (auto value = folded_value(*call); value && *value) return make_literal(std::move(**value));
   }
   return call;
+}
+
+ExpressionPtr restore(const CallForm& form, const Type& type, Operands operands) {
+  std::vector<TypeKind> parameters;
+  for (const ExpressionPtr& operand : operands) parameters.push_back(operand->type().kind);
+  const Function* const function = find_kernel(form.function, form.revision, parameters, type.kind);
+  if (function == nullptr) return nullptr;
+  const TimeZoneScope zone(form.context);
+  return std::make_shared<Call>(*function, std::move(operands), type);
 }
 
 }  // namespace weir::columnar

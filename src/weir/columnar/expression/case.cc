@@ -3,6 +3,7 @@
 
 #include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/special_form.h"
 
@@ -28,6 +29,7 @@ class Case final : public Compound {
     merger.assign(*arguments().back(), batch, remaining, errors);
     return std::make_shared<Column>(merger.finish(errors));
   }
+  ExpressionForm form() const override { return {CaseForm{}}; }
   std::string_view function() const override { return "case"; }
   std::string text() const override {
     std::string text = "CASE";
@@ -60,6 +62,7 @@ class Coalesce final : public Compound {
     }
     return std::make_shared<Column>(merger.finish(errors));
   }
+  ExpressionForm form() const override { return {CoalesceForm{}}; }
   std::string_view function() const override { return "coalesce"; }
   std::string text() const override { return call_text("coalesce", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
@@ -110,6 +113,20 @@ Result<ExpressionPtr> make_coalesce(std::string_view, std::vector<ExpressionPtr>
   if (kept.empty()) return make_literal({type, {}});
   if (kept.size() == 1) return make_cast(std::move(kept.front()), type);
   return std::make_shared<Coalesce>(type, std::move(kept));
+}
+
+ExpressionPtr restore(const CaseForm& /*form*/, const Type& type, Operands operands) {
+  if (operands.size() % 2 == 0) return nullptr;
+  for (size_t i = 0; i < operands.size(); ++i) {
+    const bool is_condition = i % 2 == 0 && i + 1 < operands.size();
+    if (operands[i]->type().kind != (is_condition ? TypeKind::kBoolean : type.kind)) return nullptr;
+  }
+  return std::make_shared<Case>(type, std::move(operands));
+}
+
+ExpressionPtr restore(const CoalesceForm& /*form*/, const Type& type, Operands operands) {
+  if (operands.empty() || !have_kind(operands, type.kind)) return nullptr;
+  return std::make_shared<Coalesce>(type, std::move(operands));
 }
 
 }  // namespace weir::columnar

@@ -6,6 +6,7 @@
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/collection.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/value_limit.h"
@@ -47,6 +48,7 @@ class CollectedValue final : public Compound {
     }
     return result.finish();
   }
+  ExpressionForm form() const override { return {CollectedForm{orders_, is_keyed_, shows_direction_}}; }
   std::string text() const override {
     std::string text = arguments()[0]->text();
     if (is_keyed_) return fmt::format("{}, {}{}", text, arguments()[1]->text(), shows_direction_ ? " ASC" : "");
@@ -102,6 +104,11 @@ CollectedItem unpack_collected(std::string_view argument) {
   std::memcpy(&size, argument.data(), sizeof size);
   WEIR_ASSERT(argument.size() >= sizeof size + size, argument.size(), size);
   return {argument.substr(sizeof size, size), argument.substr(sizeof size + size)};
+}
+
+ExpressionPtr restore(const CollectedForm& form, const Type& /*type*/, Operands operands) {
+  if (operands.size() != form.orders.size() + 1 || (form.is_keyed && form.orders.size() != 1)) return nullptr;
+  return std::make_shared<CollectedValue>(std::move(operands), form.orders, form.is_keyed, form.shows_direction);
 }
 
 }  // namespace weir::columnar

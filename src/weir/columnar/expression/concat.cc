@@ -3,6 +3,7 @@
 
 #include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
@@ -49,6 +50,7 @@ class Concat final : public Compound {
     return charge_work(result->heap.size()) ? result : null_column(type(), batch.rows);
   }
   std::string_view function() const override { return "concat_ws"; }
+  ExpressionForm form() const override { return {ConcatForm{}}; }
   std::string text() const override { return call_text("concat_ws", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     return std::make_shared<Concat>(substitute_arguments(by));
@@ -78,6 +80,11 @@ Result<ExpressionPtr> make_concat(std::string_view name, std::vector<ExpressionP
     texts.push_back(std::move(text));
   }
   return std::make_shared<Concat>(std::move(texts));
+}
+
+ExpressionPtr restore(const ConcatForm& /*form*/, const Type& /*type*/, Operands operands) {
+  if (operands.empty() || !have_kind(operands, TypeKind::kText)) return nullptr;
+  return std::make_shared<Concat>(std::move(operands));
 }
 
 }  // namespace weir::columnar

@@ -6,7 +6,9 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/work_scope.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/finite_offset.h"
 #include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
@@ -22,6 +24,7 @@ class ColumnReference final : public Expression {
     WEIR_ASSERT(column->type.kind == type().kind, name_, static_cast<int>(column->type.kind), static_cast<int>(type().kind));
     return column;
   }
+  ExpressionForm form() const override { return {ColumnForm{index_, name_}}; }
   std::string text() const override { return name_; }
   void collect_columns(std::vector<size_t>& columns) const override {
     if (std::find(columns.begin(), columns.end(), index_) == columns.end()) columns.push_back(index_);
@@ -81,6 +84,7 @@ class Literal final : public Expression, public std::enable_shared_from_this<Lit
     }
     return repeated(*one, batch.rows);
   }
+  ExpressionForm form() const override { return {LiteralForm{value_.datum}}; }
   std::string text() const override { return literal_text(value_); }
   void collect_columns(std::vector<size_t>&) const override {}
   ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return shared_from_this(); }
@@ -182,6 +186,55 @@ Result<Value> constant(const Expression& expression) {
   Value value = column->value(0);
   value.type = expression.type();
   return value;
+}
+
+ExpressionForm Expression::form() const { return {}; }
+
+bool is_datum_of(const Datum& datum, const Type& type) {
+  using enum TypeKind;
+  constexpr size_t kUuidBytes = 16;
+  if (std::holds_alternative<std::monostate>(datum)) return true;
+  switch (type.kind) {
+    case kBoolean: return std::holds_alternative<bool>(datum);
+    case kSmallint:
+    case kInteger:
+    case kBigint:
+    case kDate:
+    case kTime:
+    case kTimestamp:
+    case kTimestamptz: return std::holds_alternative<int64_t>(datum);
+    case kFloat4:
+    case kFloat8: return std::holds_alternative<double>(datum);
+    case kNumeric: {
+      const auto* const number = std::get_if<Numeric>(&datum);
+      return number != nullptr && number->scale >= 0 && number->scale <= kNumericScaleMax;
+    }
+    case kInterval: return std::holds_alternative<Interval>(datum);
+    case kUuid: return std::holds_alternative<std::string>(datum) && std::get<std::string>(datum).size() == kUuidBytes;
+    case kUnknown:
+    case kText:
+    case kJsonb:
+    case kBytea:
+    case kArray: return std::holds_alternative<std::string>(datum);
+  }
+  return false;
+}
+
+bool have_kind(std::span<const ExpressionPtr> operands, TypeKind kind) {
+  return std::ranges::all_of(operands, [kind](const ExpressionPtr& operand) { return operand->type().kind == kind; });
+}
+
+ExpressionPtr restore(const ColumnForm& form, const Type& type, Operands operands) {
+  return operands.empty() ? make_column(form.index, type, form.name) : nullptr;
+}
+
+ExpressionPtr restore(const LiteralForm& form, const Type& type, Operands operands) {
+  return operands.empty() && is_datum_of(form.datum, type) ? make_literal({type, form.datum}) : nullptr;
+}
+
+ExpressionPtr restore(const FiniteOffsetForm& form, const Type& /*type*/, Operands operands) {
+  if (!operands.empty() || form.literal == nullptr || form.literal->literal() == nullptr) return nullptr;
+  return std::make_shared<FiniteOffset>(form.literal);
 }
 
 }  // namespace weir::columnar

@@ -33,6 +33,8 @@ inline constexpr uint32_t kExpressionDepthMax = 1000;
 // The indexes of the rows to evaluate, ascending. Null selects all rows.
 using Selection = const std::vector<uint32_t>*;
 
+struct ExpressionForm;  // expression_form.h
+
 class Expression {
  public:
   explicit Expression(Type type) : type_(type) {}
@@ -52,6 +54,8 @@ class Expression {
   // The number of nodes, counting a shared subexpression once per use and a long literal as several. Evaluation, text() and
   // substitute() take time proportional to it.
   virtual uint64_t size() const { return 1; }
+
+  virtual ExpressionForm form() const;
 
   // Returns a column as long as the batch. The values of unselected rows are unspecified.
   virtual ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const = 0;

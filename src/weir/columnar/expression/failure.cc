@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 
 namespace weir::columnar {
@@ -30,24 +31,30 @@ RowError error_of_failure(uint32_t row, std::string_view failure) {
 
 class ErrorCatcher final : public Compound {
  public:
-  ErrorCatcher(std::string_view name, Type type, ExpressionPtr value) : Compound(type, {std::move(value)}, false), name_(name) {}
+  using Outcome = CatchForm::Outcome;
+
+  ErrorCatcher(Outcome outcome, Type type, ExpressionPtr value) : Compound(type, {std::move(value)}, false), outcome_(outcome) {}
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& /*errors*/) const override {
     RowErrors caught;
     const bool was_catching = std::exchange(catches_errors, true);
     ColumnPtr values = arguments()[0]->evaluate(batch, selected, caught);
     catches_errors = was_catching;
-    if (name_ == kFailureOf) return failure_column(caught, batch.rows);
-    return with_failed_rows_replaced(std::move(values), caught, name_ == kTrueOrFailed ? Value{type(), true} : Value{type(), {}});
+    if (outcome_ == Outcome::kFailure) return failure_column(caught, batch.rows);
+    return with_failed_rows_replaced(std::move(values), caught,
+                                     outcome_ == Outcome::kTrueOrFailed ? Value{type(), true} : Value{type(), {}});
   }
-  std::string_view function() const override { return name_; }
-  std::string text() const override { return call_text(name_, arguments()); }
+  std::string_view function() const override {
+    return outcome_ == Outcome::kFailure ? kFailureOf : outcome_ == Outcome::kTrueOrFailed ? kTrueOrFailed : kValueOrNull;
+  }
+  ExpressionForm form() const override { return {CatchForm{outcome_}}; }
+  std::string text() const override { return call_text(function(), arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
-    return std::make_shared<ErrorCatcher>(name_, type(), substitute_arguments(by)[0]);
+    return std::make_shared<ErrorCatcher>(outcome_, type(), substitute_arguments(by)[0]);
   }
 
  private:
-  std::string_view name_;
+  Outcome outcome_;
 };
 
 class UnlessFailed final : public Compound {
@@ -64,6 +71,7 @@ class UnlessFailed final : public Compound {
     return arguments()[0]->evaluate(batch, selected, errors);
   }
   std::string_view function() const override { return kUnlessFailed; }
+  ExpressionForm form() const override { return {UnlessFailedForm{}}; }
   std::string text() const override { return call_text(kUnlessFailed, arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     const std::vector<ExpressionPtr> parts = substitute_arguments(by);
@@ -75,15 +83,15 @@ class UnlessFailed final : public Compound {
 
 ExpressionPtr make_value_or_null(ExpressionPtr value) {
   const Type type = value->type();
-  return std::make_shared<ErrorCatcher>(kValueOrNull, type, std::move(value));
+  return std::make_shared<ErrorCatcher>(CatchForm::Outcome::kValueOrNull, type, std::move(value));
 }
 
 ExpressionPtr make_true_or_failed(ExpressionPtr condition) {
-  return std::make_shared<ErrorCatcher>(kTrueOrFailed, Type{TypeKind::kBoolean}, std::move(condition));
+  return std::make_shared<ErrorCatcher>(CatchForm::Outcome::kTrueOrFailed, Type{TypeKind::kBoolean}, std::move(condition));
 }
 
 ExpressionPtr make_failure_of(ExpressionPtr value) {
-  return std::make_shared<ErrorCatcher>(kFailureOf, Type{TypeKind::kText}, std::move(value));
+  return std::make_shared<ErrorCatcher>(CatchForm::Outcome::kFailure, Type{TypeKind::kText}, std::move(value));
 }
 
 ExpressionPtr make_unless_failed(ExpressionPtr value, ExpressionPtr failure) {
@@ -113,6 +121,15 @@ ColumnPtr failure_column(const RowErrors& errors, uint32_t rows) {
       result.add_value({type, fmt::format("{} {}", std::to_underlying(error->state), error->reason)});
   }
   return result.finish();
+}
+
+ExpressionPtr restore(const CatchForm& form, const Type& type, Operands operands) {
+  return operands.size() == 1 ? std::make_shared<ErrorCatcher>(form.outcome, type, std::move(operands[0])) : nullptr;
+}
+
+ExpressionPtr restore(const UnlessFailedForm& /*form*/, const Type& type, Operands operands) {
+  if (operands.size() != 2) return nullptr;
+  return std::make_shared<UnlessFailed>(type, std::move(operands[0]), std::move(operands[1]));
 }
 
 }  // namespace weir::columnar

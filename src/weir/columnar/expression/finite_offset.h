@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/columnar/expression/expression.h"
+#include "weir/columnar/expression/expression_form.h"
 
 namespace weir::columnar {
 
@@ -20,6 +20,7 @@ class FiniteOffset final : public Expression {
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
     return literal_->evaluate(batch, selected, errors);
   }
+  ExpressionForm form() const override { return {FiniteOffsetForm{literal_}}; }
   std::string text() const override { return literal_->text(); }
   void collect_columns(std::vector<size_t>&) const override {}
   ExpressionPtr substitute(const std::vector<ExpressionPtr>&) const override { return std::make_shared<FiniteOffset>(literal_); }

@@ -6,6 +6,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/parameter.h"
@@ -84,6 +85,11 @@ class InList final : public Compound {
   }
   std::string_view function() const override { return "in list"; }
   uint64_t size() const override { return Compound::size() + values_->size; }
+  ExpressionForm form() const override {
+    InListForm form{.has_null = values_->has_null};
+    for (const Value& one : list()) form.values.push_back(one.datum);
+    return {std::move(form)};
+  }
   std::string text() const override {
     std::vector<std::string> texts;
     for (const Value& one : list()) texts.push_back(literal_text_without_cast(one));
@@ -226,6 +232,18 @@ Result<ExpressionPtr> make_min_max(std::string_view name, std::vector<Expression
     best = apply(*function, {std::move(best), std::move(argument)}, type);
   }
   return best;
+}
+
+ExpressionPtr restore(const InListForm& form, const Type& /*type*/, Operands operands) {
+  if (operands.size() != 1 || form.values.empty()) return nullptr;
+  const Type of_values{operands[0]->type().kind};
+  if (of_values.kind == TypeKind::kUnknown || of_values.kind == TypeKind::kJsonb || of_values.kind == TypeKind::kArray)
+    return nullptr;
+  std::vector<Value> list;
+  for (const Datum& datum : form.values) {
+    if (list.emplace_back(of_values, datum).is_null() || !is_datum_of(datum, of_values)) return nullptr;
+  }
+  return std::make_shared<InList>(std::move(operands[0]), std::make_shared<const InValues>(std::move(list), form.has_null));
 }
 
 }  // namespace weir::columnar

@@ -6,6 +6,7 @@
 
 #include "weir/columnar/expression/column_merger.h"
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/failure.h"
 #include "weir/columnar/expression/special_form.h"
@@ -71,6 +72,7 @@ class Junction final : public Compound {
     }
     return result;
   }
+  ExpressionForm form() const override { return {JunctionForm{is_and_}}; }
   std::string text() const override { return call_text(is_and_ ? "and" : "or", arguments()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
     return rebuilt(make_junction(is_and_ ? "and" : "or", substitute_arguments(by)));
@@ -138,6 +140,11 @@ Result<ExpressionPtr> make_junction(std::string_view name, std::vector<Expressio
   if (flat.empty()) return make_literal({{TypeKind::kBoolean}, is_and});
   if (flat.size() == 1) return flat.front();
   return std::make_shared<Junction>(is_and, std::move(flat));
+}
+
+ExpressionPtr restore(const JunctionForm& form, const Type& /*type*/, Operands operands) {
+  if (operands.empty() || !have_kind(operands, TypeKind::kBoolean)) return nullptr;
+  return std::make_shared<Junction>(form.is_and, std::move(operands));
 }
 
 }  // namespace weir::columnar

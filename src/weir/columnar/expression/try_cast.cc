@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/expression/compound.h"
+#include "weir/columnar/expression/expression_form.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/value_limit.h"
 
@@ -27,6 +28,7 @@ class TryCast final : public Compound {
     return result;
   }
   std::string_view function() const override { return "try_cast"; }
+  ExpressionForm form() const override { return {TryCastForm{cast_}}; }
   std::string text() const override {
     const Expression& value = *arguments()[0];
     return fmt::format("try({})", cast_->substitute({make_column(0, value.type(), value.text())})->text());
@@ -49,6 +51,11 @@ Result<ExpressionPtr> make_try_cast(ExpressionPtr value, Type type) {
   if (value->literal() == nullptr) return result;
   WEIR_TRY(std::optional<Value> known, folded_value(*result));
   return known ? make_literal(std::move(*known)) : result;
+}
+
+ExpressionPtr restore(const TryCastForm& form, const Type& /*type*/, Operands operands) {
+  if (operands.size() != 1 || form.cast == nullptr) return nullptr;
+  return std::make_shared<TryCast>(std::move(operands[0]), form.cast);
 }
 
 }  // namespace weir::columnar

@@ -149,7 +149,11 @@ constexpr Function kDivisors[] = {
     {"min_scale", {kNumeric}, kInteger, each<least_scale>, false},
     {"trim_scale", {kNumeric}, kNumeric, each<without_zeros>, false},
     {"width_bucket", {kNumeric, kNumeric, kNumeric, kInteger}, kInteger, each<numeric_bucket>},
-    {"width_bucket", {kFloat8, kFloat8, kFloat8, kInteger}, kInteger, each<float_bucket<false>>},
+    {.name = "width_bucket",
+     .parameters = {kFloat8, kFloat8, kFloat8, kInteger},
+     .result = kInteger,
+     .kernel = each<float_bucket<false>>,
+     .revision = 2},
 };
 
 }  // namespace

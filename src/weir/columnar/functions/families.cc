@@ -1,6 +1,17 @@
 #include "weir/columnar/functions/families.h"
 
+#include <algorithm>
+#include <array>
+
+#include "weir/columnar/functions/math_v1.h"
+
 namespace weir::columnar {
+namespace {
+
+// The revisions that only stored plans can call.
+auto retired_functions() { return std::array{math_v1_functions(), std::span<const Function>(&initcap_v1_function(), 1)}; }
+
+}  // namespace
 
 std::span<const std::span<const Function>> function_families() {
   static const std::span<const Function> kFamilies[] = {
@@ -15,6 +26,20 @@ std::span<const std::span<const Function>> function_families() {
       byte_functions(),
   };
   return kFamilies;
+}
+
+const Function* find_kernel(std::string_view name, int revision, std::span<const TypeKind> parameters, TypeKind result) {
+  const auto is_wanted = [&](const Function& function) {
+    return function.name == name && function.revision == revision && function.result == result &&
+           std::ranges::equal(std::span(function.parameters).first(function.arity()), parameters);
+  };
+  const auto retired = retired_functions();
+  for (const auto families : {function_families(), std::span<const std::span<const Function>>(retired)}) {
+    for (const std::span<const Function> family : families) {
+      if (const auto found = std::ranges::find_if(family, is_wanted); found != family.end()) return &*found;
+    }
+  }
+  return nullptr;
 }
 
 }  // namespace weir::columnar

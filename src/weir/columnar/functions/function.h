@@ -88,6 +88,8 @@ struct Function {
   bool checks_literals = false;  // a literal argument, such as a unit name, can be invalid; see check_literals
   // Replaces `name` in Expression::text(). Set when stored plans use `name` for an older definition with different results.
   std::string_view plan_name = {};
+  // Increases when the results change. A stored plan keeps calling its revision, which moves to retired_functions().
+  int revision = 1;
 
   size_t arity() const;
 };
@@ -104,6 +106,9 @@ bool is_operator(std::string_view name);
 std::span<const std::span<const Function>> function_families();
 // Resolves an overload as PostgreSQL does. The caller casts the arguments to the parameter types.
 Result<const Function*> find_function(std::string_view name, std::span<const TypeKind> arguments);
+
+// The function with exactly this signature, which may be a retired one. Null if there is none.
+const Function* find_kernel(std::string_view name, int revision, std::span<const TypeKind> parameters, TypeKind result);
 
 // Builds a call. The arguments must have the parameter types; `result` can add a precision to the result type. A call with only
 // literal arguments is folded, unless it fails: then the error is reported for the rows that reach it.

@@ -155,6 +155,8 @@ bool is_processor_dependent_call(const Expression& call) {
 
 }  // namespace
 
+std::span<const Function> math_v1_functions() { return kMathV1; }
+
 const Function& math_v1_function(const Function& current) {
   for (const Function& earlier : kMathV1) {
     if (earlier.name == current.name && earlier.parameters == current.parameters) return earlier;

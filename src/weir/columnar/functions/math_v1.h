@@ -13,6 +13,7 @@ bool depends_on_processor(const Expression& expression);
 
 // The earlier definition, or `current` if there is none.
 const Function& math_v1_function(const Function& current);
+std::span<const Function> math_v1_functions();
 void width_bucket_v1(Frame& frame);
 
 }  // namespace weir::columnar

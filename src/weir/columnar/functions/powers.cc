@@ -77,6 +77,7 @@ Numeric numeric_power(Numeric base, Numeric exponent, Row& row) {
 // For a function that also has a definition in math_v1.cc.
 constexpr Function with_plan_name(std::string_view plan_name, Function function) {
   function.plan_name = plan_name;
+  function.revision = 2;
   return function;
 }
 
