@@ -77,6 +77,8 @@ class Node(Server):
 
     def command_line(self):
         overrides = [*self.default_overrides, *self.relay_overrides(), *self.overrides]
+        if self.weir == os.path.abspath(os.environ.get("WEIR", "")):  # an earlier release lacks the option
+            overrides.insert(0, "weir.sql.debug.reload.plans=true")
         return serve_command(self.port, *self.arguments, data=self.work / "data", overrides=overrides, weir=self.weir)
 
     def launch(self, *arguments):

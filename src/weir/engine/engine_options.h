@@ -35,6 +35,7 @@ struct EngineOptions {
   std::string directory_id = {};
   // Distinguishes these objects from others on the same cluster, in the groups weir-sql.NAME. If empty, there are no such groups.
   std::string publisher = {};
+  bool reloads_plans = false;  // weir.sql.debug.reload.plans
   streams::PlantedBug planted = streams::PlantedBug::kNone;
 
   std::string member_name() const { return membership ? std::to_string(membership->node.value()) : member; }

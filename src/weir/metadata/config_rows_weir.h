@@ -145,6 +145,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "Move this node's SQL jobs to the other nodes, and take no new ones. weir cluster remove sets it."},
     {"weir.sql.hold", kBoolean, "false", any(), kClusterWide,
      kHonoured, "Stops all SQL jobs and source connectors without changing the objects. Views serve their stored rows. A value of true in the configuration of a node applies whatever the cluster-wide value is."},
+    {"weir.sql.debug.reload.plans", kBoolean, "false", any(), kRestart,
+     kHonoured, "For testing Weir: each job stores its plans, loads them again and runs those copies. The node aborts if one differs."},
     {"weir.sql.memory.budget", kLong, "-1", at_least(-1), kRestart,
      kHonoured, "Total memory for all views, sinks, alerts and queries; when it is exceeded, the largest is stopped. -1 means half of the smallest of physical memory, the cgroup limit, and RLIMIT_AS less up to 448 MiB for code and stacks; 0 means no limit."},
     {"weir.sql.memory.max", kLong, "1073741824", at_least(0), kRestart,

@@ -50,7 +50,7 @@ struct ScanRange {
 struct RecordFormat;    // record_format.h
 struct SourceFields;    // source/source_fields.h
 struct PlanProperties;  // plan_properties.h
-class StepMethod;       // step_method.h
+struct StepMethod;      // step_method.h
 struct RowPattern;      // row_pattern.h
 struct ErrorPolicy;     // source/error_policy.h
 
@@ -224,6 +224,20 @@ struct PlanNode {
   bool is_shared = false;                                 // several steps read this node, and it is computed once
   bool compares_json_by_value = false;                    // it has jsonb keys, and follows the planner rule of this name
 };
+
+// The windows of a kWindow, without its input. The fields are those of PlanNode.
+struct WindowShape {
+  PlanNode::WindowKind window_kind = PlanNode::WindowKind::kFixed;
+  int64_t window_us = 0;
+  int64_t slide_us = 0;
+  std::string time_zone = {};
+  WindowCalendar calendar = {};
+
+  bool operator==(const WindowShape&) const = default;
+};
+inline WindowShape shape_of(const PlanNode& window) {
+  return {window.window_kind, window.window_us, window.slide_us, window.time_zone, window.calendar};
+}
 
 // The identity of a plan: one indented line per step, root first. Alerts store this text with their state, so the text of an
 // existing plan must never change. EXPLAIN has its own wording (sql/planner/explain_step.h).

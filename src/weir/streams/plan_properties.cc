@@ -128,7 +128,7 @@ PlanProperties window_properties(const PlanNode& window, PlanProperties input) {
     }
     input.unique_keys = std::move(keys);
   }
-  const auto starts = std::make_shared<const WindowStarts>(window);
+  const auto starts = std::make_shared<const WindowStarts>(shape_of(window));
   input.watermark_columns.push_back({start, lag_us + starts->longest_us(), true, starts});
   input.watermark_columns.push_back({end, lag_us, true});
   return input;

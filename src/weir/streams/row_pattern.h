@@ -68,8 +68,4 @@ std::string pattern_text(const PlanNode& step);
 // If `column` of the step is the time of a row of every match: how long after that time the match may still be undecided.
 std::optional<int64_t> match_delay_us(const PlanNode& step, size_t column);
 
-struct Closing;  // ops/time/closing.h
-// A row waits until its time closes. With a null `closing`, all rows wait for the end of the only epoch.
-std::shared_ptr<const StepMethod> make_match_method(const Closing* closing);
-
 }  // namespace weir::streams

@@ -1,7 +1,6 @@
 #include "weir/streams/window_starts.h"
 
 #include <string_view>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -24,6 +23,7 @@ class DueTimeExpression final : public columnar::Compound {
   DueTimeExpression(const ExpressionPtr& time, WindowStartsPtr starts)
       : Compound(time->type(), {time}, false), starts_(std::move(starts)) {}
 
+  const WindowStartsPtr& starts() const { return starts_; }
   std::string_view function() const override { return kDueTimeFunction; }
   std::string text() const override { return fmt::format("{}({})", kDueTimeFunction, arguments()[0]->text()); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
@@ -54,14 +54,11 @@ class DueTimeExpression final : public columnar::Compound {
 
 }  // namespace
 
-WindowStarts::WindowStarts(const PlanNode& window)
-    : grid_(window),
-      kind_(window.window_kind),
-      size_us_(window.window_us),
-      slide_us_(window.slide_us),
-      time_zone_(window.time_zone),
-      calendar_(window.calendar),
-      longest_us_(window.window_us + (window.time_zone.empty() ? 0 : kWindowLengtheningMaxUs)) {}
+WindowStarts::WindowStarts(WindowShape window, int64_t shift_us)
+    : window_(std::move(window)),
+      grid_(window_),
+      longest_us_(window_.window_us + (window_.time_zone.empty() ? 0 : kWindowLengtheningMaxUs)),
+      shift_us_(shift_us) {}
 
 TimestampUs WindowStarts::due_time_of(TimestampUs value) const {
   const TimestampUs start = shifted_time(value, -shift_us_);
@@ -80,21 +77,21 @@ TimestampUs WindowStarts::last_due_at(TimestampUs time) const {
 bool WindowStarts::nests_in(const PlanNode& outer) const {
   using columnar::detail::kDayUs;
   using columnar::detail::kHourUs;
-  const bool is_hopping = kind_ == PlanNode::WindowKind::kFixed && slide_us_ != 0;
-  if (shift_us_ != 0 || is_hopping || time_zone_ != outer.time_zone) return false;
+  const bool is_hopping = window_.window_kind == PlanNode::WindowKind::kFixed && window_.slide_us != 0;
+  if (shift_us_ != 0 || is_hopping || window_.time_zone != outer.time_zone) return false;
   const WindowLength slide = slide_of(outer);
-  const int64_t apart_us = outer.calendar.offset_us - calendar_.offset_us;
-  if (calendar_.has_size_in_months) {
-    const int64_t months_apart_us = (outer.calendar.offset_months - calendar_.offset_months) * WindowCalendar::kMonthUs;
-    return slide.is_in_months && slide.us % size_us_ == 0 && apart_us == 0 && months_apart_us % size_us_ == 0;
+  const int64_t apart_us = outer.calendar.offset_us - window_.calendar.offset_us;
+  if (window_.calendar.has_size_in_months) {
+    const int64_t months_apart_us = (outer.calendar.offset_months - window_.calendar.offset_months) * WindowCalendar::kMonthUs;
+    return slide.is_in_months && slide.us % window_.window_us == 0 && apart_us == 0 && months_apart_us % window_.window_us == 0;
   }
   const int64_t outer_step_us = slide.is_in_months ? kDayUs : slide.us;
-  if (!time_zone_.empty() && (slide_us_ == 0 ? size_us_ : slide_us_) <= kHourUs) {
+  if (!window_.time_zone.empty() && (window_.slide_us == 0 ? window_.window_us : window_.slide_us) <= kHourUs) {
     // A short slice can span a change of the clock, at which a longer window may begin.
     const bool is_at_midnight = outer_step_us % kDayUs == 0 && outer.calendar.offset_us % kDayUs == 0;
-    if (!calendar_.follows_clock || !is_at_midnight || kHourUs % size_us_ != 0) return false;
+    if (!window_.calendar.follows_clock || !is_at_midnight || kHourUs % window_.window_us != 0) return false;
   }
-  return outer_step_us % size_us_ == 0 && apart_us % size_us_ == 0;
+  return outer_step_us % window_.window_us == 0 && apart_us % window_.window_us == 0;
 }
 
 WindowStartsPtr WindowStarts::shifted(const WindowStartsPtr& starts, int64_t shift_us) {
@@ -105,14 +102,12 @@ WindowStartsPtr WindowStarts::shifted(const WindowStartsPtr& starts, int64_t shi
 }
 
 WindowStartsPtr WindowStarts::common(const WindowStartsPtr& a, const WindowStartsPtr& b) {
-  const auto definition = [](const WindowStarts& of) {
-    return std::tie(of.kind_, of.size_us_, of.slide_us_, of.time_zone_, of.calendar_, of.shift_us_);
-  };
-  return a != nullptr && b != nullptr && definition(*a) == definition(*b) ? a : nullptr;
+  return a != nullptr && b != nullptr && a->window_ == b->window_ && a->shift_us_ == b->shift_us_ ? a : nullptr;
 }
 
 WindowStartsPtr WindowStarts::if_variable(const WindowStartsPtr& starts) {
-  return starts != nullptr && (starts->calendar_.has_size_in_months || starts->calendar_.follows_clock) ? starts : nullptr;
+  return starts != nullptr && (starts->window_.calendar.has_size_in_months || starts->window_.calendar.follows_clock) ? starts
+                                                                                                                      : nullptr;
 }
 
 int64_t window_input_lag_us(const PlanNode& window, const WatermarkColumn& time) {
@@ -125,7 +120,16 @@ ExpressionPtr with_due_time(ExpressionPtr time, const PlanNode& input) {
   const std::optional<WatermarkColumn> column = shifted_watermark(*time, properties_of(input));
   WindowStartsPtr starts = column ? WindowStarts::if_variable(column->starts) : nullptr;
   if (starts == nullptr) return time;
+  return make_due_time(time, std::move(starts));
+}
+
+ExpressionPtr make_due_time(const ExpressionPtr& time, WindowStartsPtr starts) {
   return std::make_shared<DueTimeExpression>(time, std::move(starts));
+}
+
+WindowStartsPtr starts_of_due_time(const columnar::Expression& time) {
+  const auto* const due = dynamic_cast<const DueTimeExpression*>(&time);
+  return due == nullptr ? nullptr : due->starts();
 }
 
 const columnar::Expression& without_due_time(const columnar::Expression& time) {

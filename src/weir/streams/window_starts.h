@@ -18,9 +18,11 @@ using WindowStartsPtr = std::shared_ptr<const WindowStarts>;
 
 class WindowStarts {
  public:
-  // `window` is of kind kWindow, and is not a session.
-  explicit WindowStarts(const PlanNode& window);
+  // `window` is valid, and is not a session. The column is window_start plus `shift_us`.
+  explicit WindowStarts(WindowShape window, int64_t shift_us = 0);
 
+  const WindowShape& window() const { return window_; }
+  int64_t shift_us() const { return shift_us_; }
   int64_t longest_us() const { return longest_us_; }
   TimestampUs due_time_of(TimestampUs value) const;
   // The greatest value whose due time is at most `time`.
@@ -37,14 +39,10 @@ class WindowStarts {
   static WindowStartsPtr if_variable(const WindowStartsPtr& starts);
 
  private:
+  WindowShape window_;
   WindowGrid grid_;  // each lookup uses a copy, because a grid has a cache and threads share a plan
-  PlanNode::WindowKind kind_;
-  int64_t size_us_;
-  int64_t slide_us_;
-  std::string time_zone_;
-  WindowCalendar calendar_;
   int64_t longest_us_;
-  int64_t shift_us_ = 0;
+  int64_t shift_us_;
 };
 
 // How long after its end `window` can receive rows, if its time column is `time`.
@@ -52,6 +50,9 @@ int64_t window_input_lag_us(const PlanNode& window, const WatermarkColumn& time)
 
 // The due time of `time`, an expression over `input`. That is `time` itself, unless it is a shifted start of variable windows.
 ExpressionPtr with_due_time(ExpressionPtr time, const PlanNode& input);
+ExpressionPtr make_due_time(const ExpressionPtr& time, WindowStartsPtr starts);
+// Null unless `time` is a result of make_due_time().
+WindowStartsPtr starts_of_due_time(const columnar::Expression& time);
 // The argument of with_due_time(), which is an upper bound of its result.
 const columnar::Expression& without_due_time(const columnar::Expression& time);
 

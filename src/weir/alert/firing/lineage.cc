@@ -78,7 +78,7 @@ std::optional<Lineage::Window> window_in(const PlanNode& window, const Lineage& 
   for (const size_t bound : {start + 1, start}) {
     for (size_t i = 0; i < above.values.size(); ++i) {
       if (plain_column(above.values[i]) == bound)
-        return Lineage::Window{above.columns[i], bound > start, streams::WindowGrid(window)};
+        return Lineage::Window{above.columns[i], bound > start, streams::WindowGrid(shape_of(window))};
     }
   }
   return above.window;

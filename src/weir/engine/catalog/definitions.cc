@@ -21,6 +21,7 @@
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
 #include "weir/streams/source/table_start.h"
+#include "weir/streams/stored/stored_plan.h"
 
 namespace weir::engine {
 namespace {
@@ -130,6 +131,16 @@ std::string output_text(const DataflowDefinition& dataflow) {
     text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
   }
   return text;
+}
+
+void reload_plan(DataflowDefinition& dataflow) {
+  const Result<std::string> stored = streams::store_plan(*dataflow.plan());
+  WEIR_ASSERT(stored.has_value(), stored.error().message());
+  const Result<streams::PlanPtr> loaded = streams::load_plan(*stored);
+  WEIR_ASSERT(loaded.has_value(), loaded.error().message(), *stored);
+  WEIR_ASSERT(streams::store_plan(**loaded).value_or("") == *stored, *stored);
+  WEIR_ASSERT(streams::state_text_of(**loaded) == streams::state_text_of(*dataflow.plan()), *stored);
+  std::visit([&](auto& what) { what.plan = *loaded; }, dataflow.definition);
 }
 
 alert::Definition alert_of(const sql::CreateAlert& made) {

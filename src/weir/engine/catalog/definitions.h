@@ -50,6 +50,9 @@ std::string source_options_text(const streams::SourceDefinition& source);
 // How the nested and computed columns among `columns` and the event time get their values, with the types of what they read.
 std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns);
 
+// Replaces the plan by the one that is loaded from its stored form, and asserts that both are equal.
+void reload_plan(DataflowDefinition& dataflow);
+
 alert::Definition alert_of(const sql::CreateAlert& made);
 
 // The sources and dataflows that a list of statements defines. A copy takes constant time.

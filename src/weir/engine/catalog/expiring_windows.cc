@@ -7,6 +7,7 @@
 
 #include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/window_replay.h"
 
 namespace weir::engine {
@@ -62,7 +63,9 @@ streams::PlanPtr replay_windows(const streams::PlanPtr& plan, bool is_combined, 
   auto copy = std::make_shared<PlanNode>(*plan);
   if (expires_windows(*plan)) {
     const bool is_ordered = is_combined && !may_read_transactions(*plan);
-    copy->method = streams::with_replay(*plan->method, is_ordered ? ReplayOrder::kEventTime : ReplayOrder::kExpiryLast);
+    streams::TimeFilterMethod filter = std::get<streams::TimeFilterMethod>(plan->method->what);
+    filter.order = is_ordered ? ReplayOrder::kEventTime : ReplayOrder::kExpiryLast;
+    copy->method = make_method(filter);
     is_changed = true;
   } else if (!forwards_each_row(*plan)) {
     is_combined = true;

@@ -81,6 +81,7 @@ RunningJob* JobManager::find(uint64_t id) const {
 }
 
 std::unique_ptr<RunningJob> JobManager::make_job(JobStorage storage, JobSpec spec) {
+  if (context_.options.reloads_plans) std::ranges::for_each(spec.dataflows, reload_plan);
   return std::make_unique<RunningJob>(context_, dispatcher_, system_views_, readers_.get(), std::move(storage), std::move(spec),
                                       [this] { connect_inputs(); });
 }

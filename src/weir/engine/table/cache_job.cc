@@ -19,20 +19,6 @@ constexpr Duration kLiveOffsetsInterval = 1s;
 constexpr size_t kLiveOffsetsRowsMax = 100'000;
 constexpr int64_t kSupersededRecordsMin = 5'000;  // in addition to two for each row
 
-class CachedUpsert final : public streams::StepMethod {
- public:
-  explicit CachedUpsert(streams::UpsertResult& result) : result_(result) {}
-  std::string stored_text(const streams::PlanNode&) const override { return "cache"; }
-  std::string describe(const streams::PlanNode&) const override { return "cache"; }
-  streams::StepState state(const streams::PlanNode&) const override { return {}; }
-  std::unique_ptr<streams::Operator> make_operator(const streams::PlanNode& step, const std::string& name) const override {
-    return std::make_unique<streams::Upsert>(step, name, &result_);
-  }
-
- private:
-  streams::UpsertResult& result_;
-};
-
 }  // namespace
 
 CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& source, uint64_t memory_max, LiveOffsets stored)
@@ -54,7 +40,7 @@ CacheJob::CacheJob(EngineContext& context, const streams::SourceDefinition& sour
                       .schema = read.schema,
                       .inputs = {std::make_shared<PlanNode>(records)},
                       .key = read.key,
-                      .method = std::make_shared<CachedUpsert>(result_)};
+                      .method = make_method(streams::CachedUpsertMethod{&result_})};
   auto view = std::make_unique<streams::View>(streams::ViewDefinition{source.name, std::make_shared<PlanNode>(rows), read.key});
   view_ = view.get();
   result_.rows = &view_->row_table();

@@ -70,6 +70,7 @@ engine::EngineOptions read_engine_options(const Settings& settings, const Config
       .connector_access = choose_connector_access(settings, input, is_loopback_only),
       .standbys = static_cast<int>(number_of(settings, "weir.sql.standbys")),
       .publisher = "cluster",
+      .reloads_plans = number_of(settings, "weir.sql.debug.reload.plans") == 1,
   };
 }
 

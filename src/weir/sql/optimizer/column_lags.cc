@@ -12,6 +12,7 @@
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/optimizer/time_expression.h"
 #include "weir/sql/planner/columns.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::sql {

@@ -20,6 +20,7 @@
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/random_map.h"
 #include "weir/streams/shifted_watermark.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/version_header.h"
 
 namespace weir::sql {
@@ -57,8 +58,8 @@ Result<PlanPtr> with_hash_join_method(PlanNode join, const std::vector<Expressio
                                  "use a plain join, or FOR SYSTEM_TIME AS OF a timestamp column of the left input");
   }
   WEIR_CHECK(restrict_join(join, conditions, context));
-  join.method =
-      streams::hash_join_method(plan_hash_join(join, std::move(output), context.is_ad_hoc ? nullptr : &context.options));
+  join.method = make_method(
+      streams::HashJoinMethod{plan_hash_join(join, std::move(output), context.is_ad_hoc ? nullptr : &context.options)});
   return std::make_shared<const PlanNode>(std::move(join));
 }
 
@@ -185,7 +186,7 @@ Result<PlanPtr> with_as_of_method(PlanNode join, const TemporalMatch& match, con
     return context.text.error_at(context.at, SqlState::kFeatureNotSupported, "ASOF JOIN cannot compare values of type jsonb",
                                  "cast both values to a timestamp or a number");
   }
-  join.method = streams::as_of_join_method(plan_as_of_join(join, match, context));
+  join.method = make_method(streams::AsOfJoinMethod{plan_as_of_join(join, match, context)});
   return std::make_shared<const PlanNode>(std::move(join));
 }
 

@@ -7,17 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/format.h>
-
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/conjuncts.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/sql/planner/explain_step.h"
-#include "weir/streams/operator.h"
 #include "weir/streams/ops/rank/rank.h"
-#include "weir/streams/ops/rank/rank_operators.h"
 #include "weir/streams/ops/time/closing.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/shifted_watermark.h"
@@ -28,113 +23,7 @@ namespace {
 
 using streams::RankClosing;
 using streams::RankFunction;
-using streams::StepState;
 using streams::TopNLimit;
-
-std::string rank_closing_text(const RankClosing& closing) {
-  if (closing.kind == RankClosing::Kind::kNever) return "";
-  return fmt::format(" closed by {} {} after {}", closing.kind == RankClosing::Kind::kOrder ? "order" : "partition", closing.key,
-                     closing.delay_us);
-}
-
-// `text` identifies the method, apart from `closing`.
-streams::MethodLayout rank_layout(const std::string& text, const RankClosing& closing) {
-  if (closing.kind == RankClosing::Kind::kNever) return {text};
-  return {.text = text + rank_closing_text({closing.kind, closing.key}), .limits_us = {closing.delay_us}};
-}
-
-// `state` is that of a step whose partitions never close.
-StepState with_rank_expiry(StepState state, const PlanNode& step, const RankClosing& closing) {
-  const auto interval = [](int64_t us) {
-    constexpr int64_t kSecondUs = 1'000'000;
-    if (us % kSecondUs == 1) --us;  // a time is closed when the watermark has passed it
-    return streams::span_text(us);
-  };
-  if (step.ttl_time != nullptr) {
-    state.growth = StepState::Growth::kBounded;
-    state.until = fmt::format("{} after the partition's latest row", interval(step.ttl_us));
-  } else if (closing.kind == RankClosing::Kind::kPartition) {
-    state.growth = StepState::Growth::kBounded;
-    state.until = fmt::format("{} after {}", interval(closing.delay_us), step.columns[closing.key]->text());
-  } else if (closing.kind == RankClosing::Kind::kOrder) {
-    state.growth = step.columns.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey;
-    state.keeps = "recent input rows";
-    state.until = fmt::format("{} after {}, except for the last frame{}", interval(closing.delay_us), step.order[0].value->text(),
-                              step.columns.empty() ? "" : " of each partition");
-  }
-  return state;
-}
-
-class TopNMethod final : public streams::StepMethod {
- public:
-  TopNMethod(TopNLimit limit, RankClosing closing, bool is_append_only)
-      : limit_(limit), closing_(closing), is_append_only_(is_append_only) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    return fmt::format("{} top {} by {} behind {}{}{}", is_packed() ? "packed" : "sorted", limit_.last, numbering(),
-                       limit_.skipped, is_append_only_ ? " append-only" : "", rank_closing_text(closing_));
-  }
-  streams::MethodLayout layout(const PlanNode& step) const override {
-    return rank_layout(TopNMethod(limit_, {}, is_append_only_).stored_text(step), closing_);
-  }
-  std::string describe(const PlanNode& step) const override {
-    return explain_rank(step) + (has_ties() ? fmt::format(" limit {} by {}()", limit_.last, numbering()) : "");
-  }
-  StepState state(const PlanNode& step) const override {
-    if ((!is_append_only_ && !is_packed()) || limit_.last == TopNLimit::kUnlimited)
-      return with_rank_expiry({StepState::Growth::kPerRow, "all input rows"}, step, closing_);
-    const std::string rows = has_ties()         ? fmt::format("the rows with a {} up to {}", numbering(), limit_.last)
-                             : limit_.last == 1 ? "one row"
-                                                : fmt::format("{} rows", limit_.last);
-    if (step.columns.empty()) return with_rank_expiry({StepState::Growth::kBounded, rows}, step, closing_);
-    return with_rank_expiry({StepState::Growth::kPerKey, rows + " per partition"}, step, closing_);
-  }
-  std::unique_ptr<streams::Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    if (is_packed()) return make_packed_top_n(step, name, limit_, closing_);
-    return make_sorted_top_n(step, name, limit_, closing_, is_append_only_);
-  }
-
- private:
-  bool has_ties() const { return limit_.numbering != RankFunction::Kind::kRowNumber; }
-  bool is_packed() const {
-    return limit_.last == 0 || (is_append_only_ && !has_ties() && limit_.last <= streams::kPackedTopNRowsMax);
-  }
-  std::string_view numbering() const {
-    return !has_ties() ? "row_number" : limit_.numbering == RankFunction::Kind::kRank ? "rank" : "dense_rank";
-  }
-
-  TopNLimit limit_;
-  RankClosing closing_;
-  bool is_append_only_;
-};
-
-class WindowFunctionMethod final : public streams::StepMethod {
- public:
-  WindowFunctionMethod(bool is_incremental, RankClosing closing, bool has_chunks)
-      : is_incremental_(is_incremental), closing_(closing), has_chunks_(has_chunks) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    return (is_incremental_ ? "incremental window" : "window") + rank_closing_text(closing_);
-  }
-  streams::MethodLayout layout(const PlanNode&) const override {
-    return rank_layout(is_incremental_ ? "incremental window" : "window", closing_);
-  }
-  std::string describe(const PlanNode& step) const override {
-    return (is_incremental_ ? "incremental " : "") + explain_rank(step);
-  }
-  StepState state(const PlanNode& step) const override {
-    return with_rank_expiry({StepState::Growth::kPerRow, "all input rows"}, step, closing_);
-  }
-  std::unique_ptr<streams::Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    if (is_incremental_) return make_over_window(step, name, closing_, has_chunks_);
-    return std::make_unique<streams::Rank>(step, name, closing_);
-  }
-
- private:
-  bool is_incremental_;
-  RankClosing closing_;
-  bool has_chunks_;  // not in stored_text(), because the operator reads both layouts
-};
 
 // The time after which the watermark closes a value of `key`, if it does.
 std::optional<int64_t> rank_key_delay_us(const columnar::Expression& key, const streams::PlanProperties& input,
@@ -169,14 +58,13 @@ std::shared_ptr<PlanNode> with_top_n_method(const PlanNode& rank, TopNLimit limi
   const streams::PlanProperties input = streams::properties_of(*rank.inputs[0]);
   if (limit.last == 0) limit = {.last = 0};
   auto node = std::make_shared<PlanNode>(rank);
-  node->method = std::make_shared<TopNMethod>(limit, rank_closing_of(rank, input, false, context), input.is_append_only);
+  node->method = make_method(streams::TopNMethod{limit, rank_closing_of(rank, input, false, context), input.is_append_only});
   return node;
 }
 
 // Whether rows are only added, although window functions may change their results. Scattered updates of chunks would be costly.
 bool is_rarely_updated(const PlanNode& step) {
-  const bool keeps_rows =
-      step.kind == PlanNode::Kind::kMap || dynamic_cast<const WindowFunctionMethod*>(step.method.get()) != nullptr;
+  const bool keeps_rows = step.kind == PlanNode::Kind::kMap || streams::method_as<streams::WindowFunctionMethod>(step) != nullptr;
   return keeps_rows ? is_rarely_updated(*step.inputs[0]) : streams::properties_of(step).is_append_only;
 }
 
@@ -189,7 +77,7 @@ PlanPtr with_rank_method(const PlanPtr& rank, const PhysicalContext& context) {
   auto node = std::make_shared<PlanNode>(*rank);
   if (is_incremental) node->first.reset();  // it was derived from a condition, which the step above still has
   const bool has_chunks = context.catalog.rules().has_window_chunks && is_rarely_updated(*rank->inputs[0]);
-  node->method = std::make_shared<WindowFunctionMethod>(is_incremental, closing, has_chunks);
+  node->method = make_method(streams::WindowFunctionMethod{is_incremental, closing, has_chunks});
   return node;
 }
 

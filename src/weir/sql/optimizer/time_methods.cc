@@ -17,6 +17,7 @@
 #include "weir/streams/ops/rank/rank.h"
 #include "weir/streams/ops/rank/top_n_final.h"
 #include "weir/streams/row_pattern.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::sql {
@@ -31,9 +32,9 @@ constexpr int64_t kWindowCopiesMax = 10'000;
 // The maximum number of windows that contain a row. Even with slices, the row changes the result of each.
 constexpr int64_t kWindowsPerRowMax = 100'000;
 
-PlanPtr with_time_method(const PlanNode& step, std::shared_ptr<const streams::StepMethod> method) {
+PlanPtr with_time_method(const PlanNode& step, auto method) {
   auto node = std::make_shared<PlanNode>(step);
-  node->method = std::move(method);
+  node->method = make_method(std::move(method));
   node->window_key.reset();
   return node;
 }
@@ -82,7 +83,8 @@ PlanPtr held_until_closed(const PlanPtr& input, const streams::WatermarkColumn* 
     closing = Closing::of(*bound, context.options.lateness_us);
     node->valid_from = column_of(*input->schema, bound->column);
   }
-  node->method = streams::make_hold(streams::properties_of(*input).is_append_only, closing, bound == nullptr ? 0 : bound->column);
+  node->method = make_method(
+      streams::WindowHoldMethod{streams::properties_of(*input).is_append_only, closing, bound == nullptr ? 0 : bound->column});
   return node;
 }
 
@@ -106,7 +108,7 @@ Result<PlanPtr> choose_window_method(const PlanPtr& window, const PhysicalContex
         "use a longer slide or step");
   }
   if (is_session_window(*window) || windows_per_row(*window) > kWindowCopiesMax) return window;
-  return with_time_method(*window, streams::make_window_method(WindowOutput::kWindows, closing_of_window(*window, context)));
+  return with_time_method(*window, streams::TimeWindowMethod{WindowOutput::kWindows, closing_of_window(*window, context)});
 }
 
 // Returns null if the group cannot compute its windows itself.
@@ -114,7 +116,8 @@ Result<PlanPtr> choose_windowed_group(const PlanNode& group, const PhysicalConte
   const std::optional<GroupWindow> found = window_of_group(group);
   if (!found) return nullptr;
   PlanNode window = *found->window;
-  streams::WindowedGroup spec{.roles = found->roles,
+  streams::WindowedGroup spec{.window = shape_of(window),
+                              .roles = found->roles,
                               .is_append_only = streams::properties_of(*window.inputs[0]).is_append_only,
                               .closing = closing_of_window(window, context),
                               .emits_on_close = emits_on_close(context)};
@@ -134,10 +137,10 @@ Result<PlanPtr> choose_windowed_group(const PlanNode& group, const PhysicalConte
     const bool separates_windows = has_end || window.window_kind == PlanNode::WindowKind::kFixed;
     if (windows_per_row(window) == 1 || !separates_windows || !streams::can_slice(group, spec.is_append_only)) return nullptr;
   }
-  spec.window =
-      with_time_method(window, make_window_method(is_session ? WindowOutput::kTimes : WindowOutput::kSlices, spec.closing));
-  const PlanPtr node = with_window_replaced(group, spec.window);
-  return with_time_method(*node, is_session ? make_session_group(std::move(spec)) : make_sliced_group(std::move(spec)));
+  const streams::TimeWindowMethod positions{is_session ? WindowOutput::kTimes : WindowOutput::kSlices, spec.closing};
+  const PlanPtr node = with_window_replaced(group, with_time_method(window, positions));
+  return is_session ? with_time_method(*node, streams::SessionGroupMethod{std::move(spec)})
+                    : with_time_method(*node, streams::SlicedGroupMethod{std::move(spec)});
 }
 
 // Whether a method gives the group a smaller or faster state than the general operator has.
@@ -147,7 +150,7 @@ bool gains_from_append_only(const PlanNode& group) {
 }
 
 Result<PlanPtr> choose_group_method(const PlanPtr& group, const PhysicalContext& context) {
-  if (group->ttl_time != nullptr) return with_time_method(*group, streams::make_expiring_group());
+  if (group->ttl_time != nullptr) return with_time_method(*group, streams::ExpiringGroupMethod{});
   WEIR_TRY(PlanPtr windowed, choose_windowed_group(*group, context));
   if (windowed != nullptr) return windowed;
   const bool is_append_only = streams::properties_of(*group->inputs[0]).is_append_only;
@@ -155,16 +158,16 @@ Result<PlanPtr> choose_group_method(const PlanPtr& group, const PhysicalContext&
   const streams::WatermarkColumn* const key = context.is_ad_hoc ? nullptr : closing_column(properties);
   if (key == nullptr) {
     if (!group->window_key && !(is_append_only && gains_from_append_only(*group))) return group;
-    return with_time_method(*group, streams::make_group_method(is_append_only, std::nullopt, 0));
+    return with_time_method(*group, streams::HashGroupMethod{is_append_only});
   }
   const Closing closing = Closing::of(*key, context.options.lateness_us);
-  const PlanPtr node = with_time_method(*group, streams::make_group_method(is_append_only, closing, key->column));
+  const PlanPtr node = with_time_method(*group, streams::HashGroupMethod{is_append_only, closing, key->column});
   // The steps above then have append-only input.
   return emits_on_close(context) && key->is_window_bound ? held_until_closed(node, key, context) : node;
 }
 
 Result<PlanPtr> choose_match_method(const PlanNode& match, const PhysicalContext& context) {
-  if (context.is_ad_hoc) return with_time_method(match, streams::make_match_method(nullptr));
+  if (context.is_ad_hoc) return with_time_method(match, streams::MatchMethod{});
   const auto lacks = [&](std::string_view what, std::string_view hint) {
     return context.text.error_at(context.at, SqlState::kFeatureNotSupported,
                                  fmt::format("in a materialized view, a sink or an alert, MATCH_RECOGNIZE requires {}", what),
@@ -189,7 +192,7 @@ Result<PlanPtr> choose_match_method(const PlanNode& match, const PhysicalContext
   const streams::WatermarkColumn* const time = lateness_us > 0 ? claimed.watermark_column(match.time_column) : nullptr;
   const int64_t lag_us = std::max({int64_t{0}, lag ? lag->lag_us - lateness_us : 0, time != nullptr ? time->lag_us : 0});
   const Closing closing = Closing::of({.lag_us = lag_us}, lateness_us);
-  return with_time_method(match, streams::make_match_method(&closing));
+  return with_time_method(match, streams::MatchMethod{closing});
 }
 
 Result<void> check_window_methods(const PlanNode& step, const PhysicalContext& context) {
@@ -236,9 +239,9 @@ PlanPtr with_final_ranks(const PlanNode& rank, const PhysicalContext& context) {
   auto node = std::make_shared<PlanNode>(rank);
   node->inputs[0] = held_until_closed(input, column, context);
   if (rank.ttl_time != nullptr) {
-    node->method = streams::make_final_top_n({.time_column = column->column,
-                                              .closing = Closing::of(*column, context.options.lateness_us),
-                                              .retracts = context.stores_result});
+    node->method = make_method(streams::FinalTopNMethod{{.time_column = column->column,
+                                                         .closing = Closing::of(*column, context.options.lateness_us),
+                                                         .retracts = context.stores_result}});
     return node;
   }
   // The method of window functions was chosen for input without a watermark, and would never delete rows.
@@ -275,8 +278,9 @@ Result<PlanPtr> choose_time_method(const PlanPtr& step, const PhysicalContext& c
     case PlanNode::Kind::kGroup: return choose_group_method(step, context);
     case PlanNode::Kind::kMatch: return choose_match_method(*step, context);
     case PlanNode::Kind::kTimeFilter:
-      if (context.is_ad_hoc) return with_time_method(*step, streams::make_ad_hoc_time_filter(context.text.now()));
-      return with_time_method(*step, streams::make_time_filter(streams::properties_of(*step->inputs[0]).is_append_only));
+      if (context.is_ad_hoc)
+        return with_time_method(*step, streams::TimeFilterMethod{.is_append_only = true, .earliest = context.text.now()});
+      return with_time_method(*step, streams::TimeFilterMethod{streams::properties_of(*step->inputs[0]).is_append_only});
     default: return step;
   }
 }

@@ -14,6 +14,7 @@
 #include "weir/sql/optimizer/ttl_time.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/rank/rank.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::sql {

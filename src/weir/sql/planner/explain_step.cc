@@ -1,6 +1,5 @@
 #include "weir/sql/planner/explain_step.h"
 
-#include <cstdlib>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -57,24 +56,6 @@ std::string explain_unnest(const PlanNode& step) {
                      step.has_ordinal ? " with ordinality" : "");
 }
 
-std::string explain_frame_bound(const std::optional<int64_t>& rows, const columnar::ExpressionPtr& offset,
-                                std::string_view unbounded) {
-  if (offset != nullptr) return fmt::format("current value + {}", offset->text());
-  if (!rows) return fmt::format("UNBOUNDED {}", unbounded);
-  if (*rows == 0) return "CURRENT ROW";
-  return fmt::format("{} {}", std::abs(*rows), *rows < 0 ? "PRECEDING" : "FOLLOWING");
-}
-
-std::string explain_window_function(const streams::RankFunction& function) {
-  const auto& frame = function.frame;
-  const bool is_whole_partition = !frame.end && function.kind == streams::RankFunction::Kind::kAggregate;
-  if (!frame.counts_rows && !is_whole_partition && frame.begin_offset == nullptr && frame.end_offset == nullptr)
-    return function.name;
-  return fmt::format("{} {} BETWEEN {} AND {}", function.name, frame.counts_rows ? "ROWS" : "RANGE",
-                     explain_frame_bound(frame.begin, frame.begin_offset, "PRECEDING"),
-                     explain_frame_bound(frame.end, frame.end_offset, "FOLLOWING"));
-}
-
 std::string explain_upsert(const PlanNode& step) {
   std::vector<std::string_view> key;
   key.reserve(step.key.size());
@@ -98,22 +79,6 @@ std::string explain_time_filter(const PlanNode& step) {
 
 }  // namespace
 
-std::string explain_rank(const PlanNode& step) {
-  std::string text = step.ranks.empty() ? "top-n" : "window";
-  for (const streams::RankFunction& function : step.ranks) {
-    text += (&function == step.ranks.data() ? " " : ", ") + explain_window_function(function);
-  }
-  if (!step.columns.empty()) text += " partition by " + column_list(step, false);
-  for (const columnar::SortKey& key : step.order) {
-    text += (&key == step.order.data() ? " order by " : ", ") + key.value->text();
-    if (key.order.is_descending) text += " DESC";
-    if (key.order.is_descending != key.order.has_nulls_first) text += key.order.has_nulls_first ? " NULLS FIRST" : " NULLS LAST";
-  }
-  if (step.first) text += fmt::format(" limit {}", *step.first);
-  if (step.skipped > 0) text += fmt::format(" offset {}", step.skipped);
-  return text;
-}
-
 std::string describe_step(const PlanNode& step) {
   if (step.method != nullptr) return step.method->describe(step);
   switch (step.kind) {
@@ -125,7 +90,7 @@ std::string describe_step(const PlanNode& step) {
     case PlanNode::Kind::kJoin: return explain_join(step);
     case PlanNode::Kind::kUnion: return "union all";
     case PlanNode::Kind::kUnnest: return explain_unnest(step);
-    case PlanNode::Kind::kRank: return explain_rank(step);
+    case PlanNode::Kind::kRank: return streams::describe_rank(step);
     case PlanNode::Kind::kUpsert: return explain_upsert(step);
     case PlanNode::Kind::kTimeFilter: return explain_time_filter(step);
     case PlanNode::Kind::kMatch: return streams::pattern_text(step);

@@ -19,7 +19,4 @@ streams::StepState state_of_step(const streams::PlanNode& step);
 // "all input rows, never expires"; empty for a step without state.
 std::string state_text(const streams::StepState& state);
 
-// What describe_step() returns for a kRank step without a method.
-std::string explain_rank(const streams::PlanNode& step);
-
 }  // namespace weir::sql

@@ -5,6 +5,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/ops/time/time_steps.h"
+#include "weir/streams/step_method.h"
 
 namespace weir::streams {
 
@@ -46,8 +47,8 @@ void StepOrigins::match_groups(const PlanNode& group) {
   }
   matches_.push_back(std::move(match));
   if (windowed == nullptr) return;
-  window_us_ = windowed->window->window_us;
-  if (windowed->window->window_kind != PlanNode::WindowKind::kSession) grid_.emplace(*windowed->window);
+  window_us_ = windowed->window.window_us;
+  if (windowed->window.window_kind != PlanNode::WindowKind::kSession) grid_.emplace(windowed->window);
 }
 
 void StepOrigins::match_join(const PlanNode& join) {

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/streams/ops/time/time_steps.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/takeover/comparison.h"
 #include "weir/streams/value_forms.h"
 

@@ -8,6 +8,7 @@
 #include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/source/source_columns.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/takeover/comparison.h"
 #include "weir/streams/window_starts.h"
 
@@ -75,7 +76,7 @@ std::vector<PlanPtr> skip_maps(PlanPtr& step, ColumnUses& uses, size_t& line) {
 MethodLayout method_layout_of(const PlanNode& step) {
   if (step.method != nullptr) return step.method->layout(step);
   if (step.kind != StepKind::kGroup) return {};
-  MethodLayout layout = make_group_method(is_append_only(*step.inputs[0]), std::nullopt, 0)->layout(step);
+  MethodLayout layout = HashGroupMethod{is_append_only(*step.inputs[0])}.layout(step);
   if (window_of(step)) layout.values.push_back({0, step.columns[*step.window_key]});
   return layout;
 }

@@ -11,43 +11,6 @@
 #include "weir/streams/ops/time/time_steps.h"
 
 namespace weir::streams {
-namespace {
-
-class HashGroupMethod final : public StepMethod {
- public:
-  HashGroupMethod(bool is_append_only, std::optional<Closing> closing, size_t closing_key)
-      : is_append_only_(is_append_only), closing_(closing), closing_key_(closing_key) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    const std::string text = fmt::format("group 1 append-only {:d}", is_append_only_);
-    return closing_ ? fmt::format("{} key {} {}", text, closing_key_, closing_->stored_text()) : text;
-  }
-  MethodLayout layout(const PlanNode& step) const override {
-    return {.text = fmt::format("group {:d}", is_append_only_),
-            .values = {{0, closing_ ? step.columns[closing_key_] : nullptr}},
-            .limits_us = limits_of(closing_),
-            .watermark_table = ".progress"};
-  }
-  std::string describe(const PlanNode& step) const override { return describe_group(step); }
-  StepState state(const PlanNode& step) const override {
-    const StepState state = group_state(step, is_append_only_);
-    return closing_ ? StepState{StepState::Growth::kBounded, state.keeps, closing_->until_text()} : state;
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<Group>(step, name, is_append_only_, closing_, closing_key_);
-  }
-
- private:
-  bool is_append_only_;
-  std::optional<Closing> closing_;
-  size_t closing_key_;
-};
-
-}  // namespace
-
-std::shared_ptr<const StepMethod> make_group_method(bool is_append_only, std::optional<Closing> closing, size_t closing_key) {
-  return std::make_shared<HashGroupMethod>(is_append_only, closing, closing_key);
-}
 
 StepState group_state(const PlanNode& group, bool is_append_only) {
   StepState state{.growth = group.columns.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey};
@@ -81,6 +44,29 @@ std::string describe_group(const PlanNode& group) {
     text += value == name ? value : fmt::format("{} AS {}", value, name);
   }
   return text;
+}
+
+std::string HashGroupMethod::stored_text(const PlanNode& /*step*/) const {
+  const std::string text = fmt::format("group 1 append-only {:d}", is_append_only);
+  return closing ? fmt::format("{} key {} {}", text, closing_key, closing->stored_text()) : text;
+}
+
+MethodLayout HashGroupMethod::layout(const PlanNode& step) const {
+  return {.text = fmt::format("group {:d}", is_append_only),
+          .values = {{0, closing ? step.columns[closing_key] : nullptr}},
+          .limits_us = limits_of(closing),
+          .watermark_table = ".progress"};
+}
+
+std::string HashGroupMethod::describe(const PlanNode& step) const { return describe_group(step); }
+
+StepState HashGroupMethod::state(const PlanNode& step) const {
+  const StepState state = group_state(step, is_append_only);
+  return closing ? StepState{StepState::Growth::kBounded, state.keeps, closing->until_text()} : state;
+}
+
+std::unique_ptr<Operator> HashGroupMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<Group>(step, name, is_append_only, closing, closing_key);
 }
 
 }  // namespace weir::streams

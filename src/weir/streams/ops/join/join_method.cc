@@ -12,7 +12,6 @@
 #include "weir/streams/ops/join/join_pairs.h"
 #include "weir/streams/ops/time/closing.h"
 #include "weir/streams/ops/time/event_time.h"
-#include "weir/streams/step_method.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::streams {
@@ -78,162 +77,15 @@ bool has_constant_rows(const PlanNode& step) {
          std::ranges::all_of(step.inputs, [](const PlanPtr& input) { return has_constant_rows(*input); });
 }
 
-class HashJoinMethod final : public StepMethod {
- public:
-  explicit HashJoinMethod(HashJoinSpec spec) : spec_(std::move(spec)) {}
-
-  std::string stored_text(const PlanNode& step) const override {
-    std::string output;
-    for (const bool is_used : spec_.output) output += is_used ? '1' : '0';
-    return fmt::format("hash join 1 (left {}) (right {}) output {} delayed {:d} types{}", stored_join_side(spec_.sides[0]),
-                       stored_join_side(spec_.sides[1]), output, spec_.delays_unmatched, stored_join_types(step));
-  }
-
-  MethodLayout layout(const PlanNode& step) const override {
-    MethodLayout layout{.text = fmt::format("hash join {:d}", spec_.delays_unmatched),
-                        .stores_only_values = !step.temporal,
-                        .watermark_table = " progress"};
-    const JoinPairs pairs(step, spec_.output);
-    for (size_t input = 0; input < spec_.sides.size(); ++input) {
-      const JoinSideSpec& side = spec_.sides[input];
-      const auto add_column = [&](size_t column) {
-        const columnar::Field& field = step.inputs[input]->schema->fields[column];
-        layout.values.push_back({input, columnar::make_column(column, field.type, field.name)});
-      };
-      layout.text += fmt::format(" ({:d} {} {} {:d} {:d} {:d} {:d} {:d})", side.counts_duplicates, side.band.lower.shift_us,
-                                 side.band.upper.shift_us, side.late.has_value(), side.expiry.has_value(), side.expires_by_key,
-                                 side.nets_changes, is_probed_in_first_epoch_only(step, input));
-      layout.values.insert(layout.values.end(), {{input, side.band.value},
-                                                 {input, side.band.start},
-                                                 {1 - input, side.band.lower.value},
-                                                 {1 - input, side.band.upper.value}});
-      for (const std::optional<JoinTimeLimit>& limit : {side.late, side.expiry}) {
-        if (!limit) continue;
-        add_column(limit->column);
-        layout.limits_us.push_back(limit->lag_us);
-      }
-      std::ranges::for_each(pairs.packed_columns(input), add_column);
-    }
-    return layout;
-  }
-
-  std::string describe(const PlanNode& step) const override {
-    const auto& [left, right] = spec_.sides;
-    std::string_view method = "hash";
-    if (left.band.value != nullptr || right.band.value != nullptr) method = "band";
-    if (left.expiry || right.expiry) method = left.expires_by_key || right.expires_by_key ? "window" : "interval";
-    if (step.temporal) method = "lookup";
-    return describe_join_step(method, step) + (left.nets_changes || right.nets_changes ? " (dynamic filter)" : "");
-  }
-
-  StepState state(const PlanNode& step) const override {
-    StepState state;
-    state.keeps = step.temporal ? "the rows of the right input" : "the rows of both inputs";
-    // The growth does not reflect this, because stored plans depend on it.
-    if (is_probed_in_first_epoch_only(step, 0) || is_probed_in_first_epoch_only(step, 1))
-      state.keeps = "the rows of the first epoch";
-    std::string_view unexpiring;
-    for (size_t input = step.temporal ? 1 : 0; input < spec_.sides.size(); ++input) {
-      const JoinSideSpec& side = spec_.sides[input];
-      if (side.expiry) {
-        const std::string& time = step.inputs[input]->schema->fields[side.expiry->column].name;
-        state.until += fmt::format("{}on the {} when {}", state.until.empty() ? "" : ", ", kJoinInputNames[input],
-                                   describe_join_limit(time, *side.expiry));
-      } else if (!side.is_unique || !step.join_keys.empty()) {
-        state.growth = std::max(state.growth, side.is_unique ? StepState::Growth::kPerKey : StepState::Growth::kPerRow);
-        unexpiring = kJoinInputNames[input];
-      }
-    }
-    if (!state.until.empty() && !unexpiring.empty()) state.until += fmt::format(", never on the {}", unexpiring);
-    return state;
-  }
-
-  void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const override {
-    if (step.temporal || spec_.delays_unmatched) properties.is_append_only = inputs[0].is_append_only;
-    for (const WatermarkColumn& column : spec_.watermark_columns) {
-      if (properties.watermark_column(column.column) == nullptr) properties.watermark_columns.push_back(column);
-    }
-    // A column that the reader does not use is NULL.
-    std::erase_if(properties.watermark_columns, [&](const WatermarkColumn& column) { return !spec_.output[column.column]; });
-  }
-
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return make_hash_join(step, spec_, name);
-  }
-
- private:
-  HashJoinSpec spec_;
-};
-
-class AsOfJoinMethod final : public StepMethod {
- public:
-  explicit AsOfJoinMethod(AsOfJoinSpec spec) : spec_(std::move(spec)) {}
-
-  std::string stored_text(const PlanNode& step) const override {
-    return fmt::format("as of join 1 wait {} left {:d} {:d} lag {} types{}{}", static_cast<int>(spec_.wait), spec_.stores_left,
-                       spec_.is_left_append_only, spec_.lag_us ? std::to_string(*spec_.lag_us) : "-", stored_join_types(step),
-                       spec_.counts_late_versions ? " late versions" : "");
-  }
-
-  MethodLayout layout(const PlanNode&) const override {
-    MethodLayout layout{fmt::format("as of join {} {:d} {:d} {:d}", static_cast<int>(spec_.wait), spec_.stores_left,
-                                    spec_.is_left_append_only, spec_.counts_late_versions)};
-    if (spec_.lag_us) layout.limits_us = {*spec_.lag_us};
-    return layout;
-  }
-
-  std::string describe(const PlanNode& step) const override {
-    const TemporalMatch& match = match_of(step);
-    if (match.kind == TemporalMatch::Kind::kVersion)
-      return describe_join_step("temporal", step) + " as of " + match.left_time->text();
-    return describe_join_step("asof", step,
-                              fmt::format("{} {}{} {}", match.left_time->text(), match.is_forward ? '<' : '>',
-                                          match.is_strict ? "" : "=", match.right_time->text()));
-  }
-
-  StepState state(const PlanNode& step) const override {
-    const TemporalMatch& match = match_of(step);
-    const bool has_versions = match.kind == TemporalMatch::Kind::kVersion;
-    StepState state{StepState::Growth::kPerRow,
-                    has_versions ? "the versions of the table's rows" : "the rows of the right input"};
-    if (spec_.stores_left) state.keeps += " and the rows of the left input";
-    if (!spec_.lag_us) return state;
-    state.growth = step.join_keys.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey;
-    state.until = "when " + describe_join_expiry("their time", *spec_.lag_us);
-    state.until += match.is_forward ? ", except left rows without a match" : ", except the newest right row of each key";
-    return state;
-  }
-
-  void refine(const PlanNode&, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
-    properties.is_append_only = spec_.is_left_append_only && !spec_.stores_left;
-    properties.watermark_columns = spec_.watermark_columns;
-  }
-
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return make_as_of_join(step, spec_, name);
-  }
-
- private:
-  static const TemporalMatch& match_of(const PlanNode& step) {
-    WEIR_ASSERT(step.temporal.has_value());
-    return *step.temporal;
-  }
-
-  AsOfJoinSpec spec_;
-};
+const TemporalMatch& temporal_match_of(const PlanNode& step) {
+  WEIR_ASSERT(step.temporal.has_value());
+  return *step.temporal;
+}
 
 }  // namespace
 
 bool is_probed_in_first_epoch_only(const PlanNode& step, size_t input) {
   return !step.temporal && has_constant_rows(*step.inputs[1 - input]) && properties_of(*step.inputs[input]).is_append_only;
-}
-
-std::shared_ptr<const StepMethod> hash_join_method(HashJoinSpec spec) {
-  return std::make_shared<HashJoinMethod>(std::move(spec));
-}
-
-std::shared_ptr<const StepMethod> as_of_join_method(AsOfJoinSpec spec) {
-  return std::make_shared<AsOfJoinMethod>(std::move(spec));
 }
 
 TimestampUs JoinTimeLimit::limit_at(TimestampUs watermark) const {
@@ -243,6 +95,129 @@ TimestampUs JoinTimeLimit::limit_at(TimestampUs watermark) const {
 
 TimestampUs JoinTimeLimit::passed_at(TimestampUs time) const {
   return shifted_time(starts == nullptr ? time : starts->due_time_of(time), lag_us + 1);
+}
+
+std::string HashJoinMethod::stored_text(const PlanNode& step) const {
+  std::string output;
+  for (const bool is_used : spec.output) output += is_used ? '1' : '0';
+  return fmt::format("hash join 1 (left {}) (right {}) output {} delayed {:d} types{}", stored_join_side(spec.sides[0]),
+                     stored_join_side(spec.sides[1]), output, spec.delays_unmatched, stored_join_types(step));
+}
+
+MethodLayout HashJoinMethod::layout(const PlanNode& step) const {
+  MethodLayout layout{.text = fmt::format("hash join {:d}", spec.delays_unmatched),
+                      .stores_only_values = !step.temporal,
+                      .watermark_table = " progress"};
+  const JoinPairs pairs(step, spec.output);
+  for (size_t input = 0; input < spec.sides.size(); ++input) {
+    const JoinSideSpec& side = spec.sides[input];
+    const auto add_column = [&](size_t column) {
+      const columnar::Field& field = step.inputs[input]->schema->fields[column];
+      layout.values.push_back({input, columnar::make_column(column, field.type, field.name)});
+    };
+    layout.text += fmt::format(" ({:d} {} {} {:d} {:d} {:d} {:d} {:d})", side.counts_duplicates, side.band.lower.shift_us,
+                               side.band.upper.shift_us, side.late.has_value(), side.expiry.has_value(), side.expires_by_key,
+                               side.nets_changes, is_probed_in_first_epoch_only(step, input));
+    layout.values.insert(layout.values.end(), {{input, side.band.value},
+                                               {input, side.band.start},
+                                               {1 - input, side.band.lower.value},
+                                               {1 - input, side.band.upper.value}});
+    for (const std::optional<JoinTimeLimit>& limit : {side.late, side.expiry}) {
+      if (!limit) continue;
+      add_column(limit->column);
+      layout.limits_us.push_back(limit->lag_us);
+    }
+    std::ranges::for_each(pairs.packed_columns(input), add_column);
+  }
+  return layout;
+}
+
+std::string HashJoinMethod::describe(const PlanNode& step) const {
+  const auto& [left, right] = spec.sides;
+  std::string_view method = "hash";
+  if (left.band.value != nullptr || right.band.value != nullptr) method = "band";
+  if (left.expiry || right.expiry) method = left.expires_by_key || right.expires_by_key ? "window" : "interval";
+  if (step.temporal) method = "lookup";
+  return describe_join_step(method, step) + (left.nets_changes || right.nets_changes ? " (dynamic filter)" : "");
+}
+
+StepState HashJoinMethod::state(const PlanNode& step) const {
+  StepState state;
+  state.keeps = step.temporal ? "the rows of the right input" : "the rows of both inputs";
+  // The growth does not reflect this, because stored plans depend on it.
+  if (is_probed_in_first_epoch_only(step, 0) || is_probed_in_first_epoch_only(step, 1))
+    state.keeps = "the rows of the first epoch";
+  std::string_view unexpiring;
+  for (size_t input = step.temporal ? 1 : 0; input < spec.sides.size(); ++input) {
+    const JoinSideSpec& side = spec.sides[input];
+    if (side.expiry) {
+      const std::string& time = step.inputs[input]->schema->fields[side.expiry->column].name;
+      state.until += fmt::format("{}on the {} when {}", state.until.empty() ? "" : ", ", kJoinInputNames[input],
+                                 describe_join_limit(time, *side.expiry));
+    } else if (!side.is_unique || !step.join_keys.empty()) {
+      state.growth = std::max(state.growth, side.is_unique ? StepState::Growth::kPerKey : StepState::Growth::kPerRow);
+      unexpiring = kJoinInputNames[input];
+    }
+  }
+  if (!state.until.empty() && !unexpiring.empty()) state.until += fmt::format(", never on the {}", unexpiring);
+  return state;
+}
+
+void HashJoinMethod::refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const {
+  if (step.temporal || spec.delays_unmatched) properties.is_append_only = inputs[0].is_append_only;
+  for (const WatermarkColumn& column : spec.watermark_columns) {
+    if (properties.watermark_column(column.column) == nullptr) properties.watermark_columns.push_back(column);
+  }
+  // A column that the reader does not use is NULL.
+  std::erase_if(properties.watermark_columns, [&](const WatermarkColumn& column) { return !spec.output[column.column]; });
+}
+
+std::unique_ptr<Operator> HashJoinMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return make_hash_join(step, spec, name);
+}
+
+std::string AsOfJoinMethod::stored_text(const PlanNode& step) const {
+  return fmt::format("as of join 1 wait {} left {:d} {:d} lag {} types{}{}", static_cast<int>(spec.wait), spec.stores_left,
+                     spec.is_left_append_only, spec.lag_us ? std::to_string(*spec.lag_us) : "-", stored_join_types(step),
+                     spec.counts_late_versions ? " late versions" : "");
+}
+
+MethodLayout AsOfJoinMethod::layout(const PlanNode& /*step*/) const {
+  MethodLayout layout{fmt::format("as of join {} {:d} {:d} {:d}", static_cast<int>(spec.wait), spec.stores_left,
+                                  spec.is_left_append_only, spec.counts_late_versions)};
+  if (spec.lag_us) layout.limits_us = {*spec.lag_us};
+  return layout;
+}
+
+std::string AsOfJoinMethod::describe(const PlanNode& step) const {
+  const TemporalMatch& match = temporal_match_of(step);
+  if (match.kind == TemporalMatch::Kind::kVersion)
+    return describe_join_step("temporal", step) + " as of " + match.left_time->text();
+  return describe_join_step("asof", step,
+                            fmt::format("{} {}{} {}", match.left_time->text(), match.is_forward ? '<' : '>',
+                                        match.is_strict ? "" : "=", match.right_time->text()));
+}
+
+StepState AsOfJoinMethod::state(const PlanNode& step) const {
+  const TemporalMatch& match = temporal_match_of(step);
+  const bool has_versions = match.kind == TemporalMatch::Kind::kVersion;
+  StepState state{StepState::Growth::kPerRow, has_versions ? "the versions of the table's rows" : "the rows of the right input"};
+  if (spec.stores_left) state.keeps += " and the rows of the left input";
+  if (!spec.lag_us) return state;
+  state.growth = step.join_keys.empty() ? StepState::Growth::kBounded : StepState::Growth::kPerKey;
+  state.until = "when " + describe_join_expiry("their time", *spec.lag_us);
+  state.until += match.is_forward ? ", except left rows without a match" : ", except the newest right row of each key";
+  return state;
+}
+
+void AsOfJoinMethod::refine(const PlanNode& /*step*/, const std::vector<PlanProperties>& /*inputs*/,
+                            PlanProperties& properties) const {
+  properties.is_append_only = spec.is_left_append_only && !spec.stores_left;
+  properties.watermark_columns = spec.watermark_columns;
+}
+
+std::unique_ptr<Operator> AsOfJoinMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return make_as_of_join(step, spec, name);
 }
 
 }  // namespace weir::streams

@@ -4,9 +4,10 @@
 #include <array>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
-#include "weir/streams/plan_properties.h"
+#include "weir/streams/step_state.h"
 
 namespace weir::streams {
 
@@ -55,7 +56,19 @@ struct HashJoinSpec {
   bool delays_unmatched = false;  // an unmatched row is emitted when it expires, so that it is never retracted
   std::vector<WatermarkColumn> watermark_columns = {};  // of the result
 };
-std::shared_ptr<const StepMethod> hash_join_method(HashJoinSpec spec);
+
+struct HashJoinMethod {
+  static constexpr PlanNode::Kind kKind = PlanNode::Kind::kJoin;
+
+  HashJoinSpec spec = {};
+
+  std::string stored_text(const PlanNode& step) const;
+  MethodLayout layout(const PlanNode& step) const;
+  std::string describe(const PlanNode& step) const;
+  StepState state(const PlanNode& step) const;
+  void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const;
+  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const;
+};
 
 // Whether `input` of a hash join is append-only and joined with constant rows, so that its later rows need not be stored.
 bool is_probed_in_first_epoch_only(const PlanNode& step, size_t input);
@@ -80,6 +93,18 @@ struct AsOfJoinSpec {
   std::vector<WatermarkColumn> watermark_columns = {};  // of the result
   bool counts_late_versions = false;                    // those that a left row has missed
 };
-std::shared_ptr<const StepMethod> as_of_join_method(AsOfJoinSpec spec);
+
+struct AsOfJoinMethod {
+  static constexpr PlanNode::Kind kKind = PlanNode::Kind::kJoin;
+
+  AsOfJoinSpec spec = {};
+
+  std::string stored_text(const PlanNode& step) const;
+  MethodLayout layout(const PlanNode& step) const;
+  std::string describe(const PlanNode& step) const;
+  StepState state(const PlanNode& step) const;
+  void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const;
+  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const;
+};
 
 }  // namespace weir::streams

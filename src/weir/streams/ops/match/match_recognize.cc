@@ -21,8 +21,8 @@
 #include "weir/streams/ops/match/match_automaton.h"
 #include "weir/streams/ops/time/closing.h"
 #include "weir/streams/ops/time/event_time.h"
+#include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/step_limit.h"
-#include "weir/streams/step_method.h"
 #include "weir/streams/stored_value.h"
 
 namespace weir::streams {
@@ -334,41 +334,33 @@ class MatchRecognize final : public Operator {
   uint64_t work_ = 0;
 };
 
-class MatchMethod final : public StepMethod {
- public:
-  explicit MatchMethod(std::optional<Closing> closing) : closing_(std::move(closing)) {}
-
-  // The names of the step's columns state how they are computed.
-  std::string stored_text(const PlanNode& step) const override {
-    std::string text = "match 1 " + (closing_ ? closing_->stored_text() : "open");
-    for (const SchemaPtr& schema : {step.inputs[0]->schema, step.schema}) {
-      for (const columnar::Field& field : schema->fields) text += fmt::format(" {}::{}", field.name, name_of(field.type));
-    }
-    return text;
-  }
-  std::string describe(const PlanNode& step) const override { return pattern_text(step); }
-  StepState state(const PlanNode& step) const override {
-    if (!closing_) return {StepState::Growth::kPerRow, "all input rows"};
-    return {StepState::Growth::kBounded, "the rows of each partial match",
-            span_text(step.pattern->within_us.value_or(0) + closing_->lateness_us) + " after its first row"};
-  }
-  void refine(const PlanNode& step, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
-    if (!closing_) return;
-    // Closing::of() has added a microsecond to the lag of the input.
-    for (WatermarkColumn& column : properties.watermark_columns) column.lag_us += closing_->lag_us - 1;
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<MatchRecognize>(step, name, closing_);
-  }
-
- private:
-  std::optional<Closing> closing_;
-};
-
 }  // namespace
 
-std::shared_ptr<const StepMethod> make_match_method(const Closing* closing) {
-  return std::make_shared<MatchMethod>(closing == nullptr ? std::nullopt : std::optional(*closing));
+// The names of the step's columns state how they are computed.
+std::string MatchMethod::stored_text(const PlanNode& step) const {
+  std::string text = "match 1 " + (closing ? closing->stored_text() : "open");
+  for (const SchemaPtr& schema : {step.inputs[0]->schema, step.schema}) {
+    for (const columnar::Field& field : schema->fields) text += fmt::format(" {}::{}", field.name, name_of(field.type));
+  }
+  return text;
+}
+
+std::string MatchMethod::describe(const PlanNode& step) const { return pattern_text(step); }
+
+StepState MatchMethod::state(const PlanNode& step) const {
+  if (!closing) return {StepState::Growth::kPerRow, "all input rows"};
+  return {StepState::Growth::kBounded, "the rows of each partial match",
+          span_text(step.pattern->within_us.value_or(0) + closing->lateness_us) + " after its first row"};
+}
+
+void MatchMethod::refine(const PlanNode& step, const std::vector<PlanProperties>& /*inputs*/, PlanProperties& properties) const {
+  if (!closing) return;
+  // Closing::of() has added a microsecond to the lag of the input.
+  for (WatermarkColumn& column : properties.watermark_columns) column.lag_us += closing->lag_us - 1;
+}
+
+std::unique_ptr<Operator> MatchMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<MatchRecognize>(step, name, closing);
 }
 
 }  // namespace weir::streams

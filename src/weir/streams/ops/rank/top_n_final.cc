@@ -221,44 +221,37 @@ class FinalTopN final : public Operator {
   std::string value_;
 };
 
-class FinalTopNMethod final : public StepMethod {
- public:
-  explicit FinalTopNMethod(FinalTopNSpec spec) : spec_(std::move(spec)) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    return fmt::format("final top 1 retracts {:d} column {} {}", spec_.retracts, spec_.time_column, spec_.closing.stored_text());
-  }
-  std::string describe(const PlanNode& step) const override {
-    std::string keys;
-    for (const ExpressionPtr& key : step.columns) keys += (keys.empty() ? "" : ", ") + key->text();
-    return fmt::format("first {} by {} for each {}", *step.first, step.schema->fields[spec_.time_column].name, keys);
-  }
-  StepState state(const PlanNode& step) const override {
-    return {StepState::Growth::kBounded, spec_.retracts ? "the first rows of each partition" : "one entry per partition",
-            fmt::format("{} after the partition's latest row", span_text(step.ttl_us))};
-  }
-  void refine(const PlanNode&, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const override {
-    if (spec_.retracts) return;
-    properties.is_append_only = true;
-    properties.unique_keys = inputs[0].unique_keys;
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<FinalTopN>(step, name, spec_);
-  }
-
- private:
-  FinalTopNSpec spec_;
-};
-
 }  // namespace
 
-std::shared_ptr<const StepMethod> make_final_top_n(FinalTopNSpec spec) {
-  return std::make_shared<FinalTopNMethod>(std::move(spec));
+bool has_final_top_n(const PlanNode& plan) {
+  if (method_as<FinalTopNMethod>(plan) != nullptr) return true;
+  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_final_top_n(*input); });
 }
 
-bool has_final_top_n(const PlanNode& plan) {
-  if (dynamic_cast<const FinalTopNMethod*>(plan.method.get()) != nullptr) return true;
-  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_final_top_n(*input); });
+std::string FinalTopNMethod::stored_text(const PlanNode& /*step*/) const {
+  return fmt::format("final top 1 retracts {:d} column {} {}", spec.retracts, spec.time_column, spec.closing.stored_text());
+}
+
+std::string FinalTopNMethod::describe(const PlanNode& step) const {
+  std::string keys;
+  for (const ExpressionPtr& key : step.columns) keys += (keys.empty() ? "" : ", ") + key->text();
+  return fmt::format("first {} by {} for each {}", *step.first, step.schema->fields[spec.time_column].name, keys);
+}
+
+StepState FinalTopNMethod::state(const PlanNode& step) const {
+  return {StepState::Growth::kBounded, spec.retracts ? "the first rows of each partition" : "one entry per partition",
+          fmt::format("{} after the partition's latest row", span_text(step.ttl_us))};
+}
+
+void FinalTopNMethod::refine(const PlanNode& /*step*/, const std::vector<PlanProperties>& inputs,
+                             PlanProperties& properties) const {
+  if (spec.retracts) return;
+  properties.is_append_only = true;
+  properties.unique_keys = inputs[0].unique_keys;
+}
+
+std::unique_ptr<Operator> FinalTopNMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<FinalTopN>(step, name, spec);
 }
 
 }  // namespace weir::streams

@@ -3,9 +3,11 @@
 
 #include <cstddef>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "weir/streams/ops/time/closing.h"
-#include "weir/streams/plan.h"
+#include "weir/streams/step_state.h"
 
 namespace weir::streams {
 
@@ -16,7 +18,17 @@ struct FinalTopNSpec {
 };
 
 // For a kRank with a limit and a TTL. Its input must be append-only, and hold each row until `spec.closing`.
-std::shared_ptr<const StepMethod> make_final_top_n(FinalTopNSpec spec);
+struct FinalTopNMethod {
+  static constexpr PlanNode::Kind kKind = PlanNode::Kind::kRank;
+
+  FinalTopNSpec spec = {};
+
+  std::string stored_text(const PlanNode& step) const;
+  std::string describe(const PlanNode& step) const;
+  StepState state(const PlanNode& step) const;
+  void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const;
+  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const;
+};
 
 // Whether `plan` has such a step. Unless it retracts, the key of a partition can occur again after it has expired.
 bool has_final_top_n(const PlanNode& plan);

@@ -163,68 +163,41 @@ class TimeFilter final : public ReplayableFilter, public SchedulingOperator {
   std::vector<uint32_t> rows_;
 };
 
-class TimeFilterMethod final : public StepMethod {
- public:
-  TimeFilterMethod(bool is_append_only, std::optional<TimestampUs> earliest)
-      : is_append_only_(is_append_only), earliest_(earliest) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    return fmt::format("time filter 1 append-only {:d}{}", is_append_only_, order_ == ReplayOrder::kEventTime ? " replayed" : "");
-  }
-
-  MethodLayout layout(const PlanNode& step) const override { return {.text = stored_text(step), .watermark_table = ".clock"}; }
-
-  std::string describe(const PlanNode& step) const override {
-    if (step.ttl_us != 0) return "expire rows at " + step.valid_until->text();
-    return fmt::format("time filter {}now(){}", step.valid_from != nullptr ? step.valid_from->text() + " <= " : "",
-                       step.valid_until != nullptr ? " < " + step.valid_until->text() : "");
-  }
-
-  StepState state(const PlanNode& step) const override {
-    if (earliest_) return {};
-    if (step.ttl_us != 0)
-      return {StepState::Growth::kBounded, "each row", fmt::format("{} after its event time", span_text(step.ttl_us))};
-    return {StepState::Growth::kBounded, "each row that has yet to enter or leave",
-            "when now() reaches " + (step.valid_until != nullptr ? step.valid_until : step.valid_from)->text()};
-  }
-
-  void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const override {
-    properties.is_append_only = inputs[0].is_append_only && (earliest_ || step.valid_until == nullptr);
-    if (step.ttl_us == 0) return;
-    // The last change of a row is its expiry.
-    const std::optional<ShiftedColumn> until = as_shifted_column(without_due_time(*step.valid_until));
-    const WatermarkColumn* const time = until ? inputs[0].watermark_column(until->column) : nullptr;
-    if (time != nullptr) properties.watermark_columns.push_back({time->column, std::max(time->lag_us, until->shift_us)});
-  }
-
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<TimeFilter>(step, name, is_append_only_, earliest_, order_);
-  }
-
-  std::shared_ptr<const StepMethod> replayed(ReplayOrder order) const {
-    auto method = std::make_shared<TimeFilterMethod>(is_append_only_, earliest_);
-    method->order_ = order;
-    return method;
-  }
-
- private:
-  bool is_append_only_;
-  ReplayOrder order_ = ReplayOrder::kNone;
-  std::optional<TimestampUs> earliest_;
-};
-
 }  // namespace
 
-std::shared_ptr<const StepMethod> make_time_filter(bool is_append_only) {
-  return std::make_shared<TimeFilterMethod>(is_append_only, std::nullopt);
+std::string TimeFilterMethod::stored_text(const PlanNode& /*step*/) const {
+  return fmt::format("time filter 1 append-only {:d}{}", is_append_only, order == ReplayOrder::kEventTime ? " replayed" : "");
 }
 
-std::shared_ptr<const StepMethod> make_ad_hoc_time_filter(TimestampUs earliest) {
-  return std::make_shared<TimeFilterMethod>(true, earliest);
+MethodLayout TimeFilterMethod::layout(const PlanNode& step) const {
+  return {.text = stored_text(step), .watermark_table = ".clock"};
 }
 
-std::shared_ptr<const StepMethod> with_replay(const StepMethod& time_filter, ReplayOrder order) {
-  return dynamic_cast<const TimeFilterMethod&>(time_filter).replayed(order);
+std::string TimeFilterMethod::describe(const PlanNode& step) const {
+  if (step.ttl_us != 0) return "expire rows at " + step.valid_until->text();
+  return fmt::format("time filter {}now(){}", step.valid_from != nullptr ? step.valid_from->text() + " <= " : "",
+                     step.valid_until != nullptr ? " < " + step.valid_until->text() : "");
+}
+
+StepState TimeFilterMethod::state(const PlanNode& step) const {
+  if (earliest) return {};
+  if (step.ttl_us != 0)
+    return {StepState::Growth::kBounded, "each row", fmt::format("{} after its event time", span_text(step.ttl_us))};
+  return {StepState::Growth::kBounded, "each row that has yet to enter or leave",
+          "when now() reaches " + (step.valid_until != nullptr ? step.valid_until : step.valid_from)->text()};
+}
+
+void TimeFilterMethod::refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const {
+  properties.is_append_only = inputs[0].is_append_only && (earliest || step.valid_until == nullptr);
+  if (step.ttl_us == 0) return;
+  // The last change of a row is its expiry.
+  const std::optional<ShiftedColumn> until = as_shifted_column(without_due_time(*step.valid_until));
+  const WatermarkColumn* const time = until ? inputs[0].watermark_column(until->column) : nullptr;
+  if (time != nullptr) properties.watermark_columns.push_back({time->column, std::max(time->lag_us, until->shift_us)});
+}
+
+std::unique_ptr<Operator> TimeFilterMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<TimeFilter>(step, name, is_append_only, earliest, order);
 }
 
 }  // namespace weir::streams

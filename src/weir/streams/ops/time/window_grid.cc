@@ -14,15 +14,24 @@ constexpr int64_t kGridZoneChangeMaxUs = 48 * kGridHourUs;
 // 2025-01-01
 constexpr TimestampUs kGridOffsetTime = int64_t{1'735'689'600} * 1'000'000;
 
-columnar::TimeZone zone_of_window(const PlanNode& window) {
-  if (window.time_zone.empty()) return {};
-  std::optional<columnar::TimeZone> zone = columnar::TimeZone::find(window.time_zone);
-  if (!zone) zone = columnar::TimeZone::find_setting(window.time_zone);
+std::optional<columnar::TimeZone> find_window_zone(const WindowShape& window) {
+  if (window.time_zone.empty()) return columnar::TimeZone();
+  return columnar::TimeZone::find(window.time_zone).or_else([&] { return columnar::TimeZone::find_setting(window.time_zone); });
+}
+
+columnar::TimeZone zone_of_window(const WindowShape& window) {
+  const std::optional<columnar::TimeZone> zone = find_window_zone(window);
   WEIR_ASSERT(zone.has_value(), window.time_zone);
   return *zone;
 }
 
 }  // namespace
+
+bool is_valid(const WindowShape& window) {
+  constexpr int64_t kLengthMaxUs = INT64_MAX / 4;
+  if (window.window_us <= 0 || window.window_us > kLengthMaxUs || window.slide_us < 0 || !find_window_zone(window)) return false;
+  return window.window_kind == PlanNode::WindowKind::kSession || window.window_us % slide_of(window).us == 0;
+}
 
 WindowGrid::Intervals::Intervals(WindowLength length, const WindowCalendar& calendar, const columnar::TimeZone& zone)
     : length_us_(length.us),
@@ -76,9 +85,9 @@ TimestampUs WindowGrid::Intervals::first_moment_at(int64_t local) {
   return earlier < period.begin ? earlier : moment;
 }
 
-WindowGrid::WindowGrid(const PlanNode& window) : WindowGrid(window, zone_of_window(window)) {}
+WindowGrid::WindowGrid(const WindowShape& window) : WindowGrid(window, zone_of_window(window)) {}
 
-WindowGrid::WindowGrid(const PlanNode& window, const columnar::TimeZone& zone)
+WindowGrid::WindowGrid(const WindowShape& window, const columnar::TimeZone& zone)
     : slices_(slide_of(window), window.calendar, zone),
       slices_per_window_(window.window_us / slide_of(window).us),
       time_max_(INT64_MAX - 4 * window.window_us - 4 * kGridZoneChangeMaxUs) {

@@ -24,16 +24,21 @@ struct WindowLength {
 
   int32_t months() const { return is_in_months ? static_cast<int32_t>(us / WindowCalendar::kMonthUs) : 0; }
 };
-inline WindowLength length_of(const PlanNode& window) { return {window.window_us, window.calendar.has_size_in_months}; }
+inline WindowLength length_of(const WindowShape& window) { return {window.window_us, window.calendar.has_size_in_months}; }
+inline WindowLength length_of(const PlanNode& window) { return length_of(shape_of(window)); }
 // That of TUMBLE is its size.
-inline WindowLength slide_of(const PlanNode& window) {
+inline WindowLength slide_of(const WindowShape& window) {
   return window.slide_us == 0 ? length_of(window) : WindowLength{window.slide_us, window.calendar.has_slide_in_months};
 }
+inline WindowLength slide_of(const PlanNode& window) { return slide_of(shape_of(window)); }
+
+// Whether the lengths are positive and fit each other, and the time zone is known.
+bool is_valid(const WindowShape& window);
 
 class WindowGrid {
  public:
-  // `window` is of kind kWindow, and is not a session.
-  explicit WindowGrid(const PlanNode& window);
+  // `window` is valid, and is not a session.
+  explicit WindowGrid(const WindowShape& window);
 
   // Whether the bounds of all windows that contain `time` can be represented.
   bool accepts(TimestampUs time) const { return time >= -time_max_ && time <= time_max_; }
@@ -83,7 +88,7 @@ class WindowGrid {
     TimestampUs end_ = 0;
   };
 
-  WindowGrid(const PlanNode& window, const columnar::TimeZone& zone);
+  WindowGrid(const WindowShape& window, const columnar::TimeZone& zone);
   // CUMULATE: the first slice of the period that contains `slice`, or of a later period.
   int64_t first_slice_of_period(int64_t slice, int64_t periods_later);
 

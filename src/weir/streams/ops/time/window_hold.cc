@@ -68,52 +68,42 @@ class WindowHold final : public Operator, public SchedulingOperator {
   bool has_input_ = false;
 };
 
-class WindowHoldMethod final : public StepMethod {
- public:
-  WindowHoldMethod(bool is_append_only, std::optional<Closing> closing, size_t column)
-      : is_append_only_(is_append_only), closing_(closing), column_(column) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    return fmt::format("hold 1 append-only {:d} column {} {}", is_append_only_, column_,
-                       closing_ ? closing_->stored_text() : "open");
-  }
-  bool emits_on_window_close() const override { return closing_.has_value(); }
-  MethodLayout layout(const PlanNode&) const override {
-    return {.text = fmt::format("hold {:d}", is_append_only_), .limits_us = limits_of(closing_), .watermark_table = ".progress"};
-  }
-  std::string describe(const PlanNode& step) const override {
-    return closing_ ? "emit on window close, by " + step.schema->fields[column_].name : "materialize";
-  }
-  StepState state(const PlanNode&) const override {
-    if (!closing_) return {StepState::Growth::kPerRow, "all input rows"};
-    return {StepState::Growth::kBounded, "each row", closing_->until_text()};
-  }
-  // Another column may have closed by the time that a row is emitted, unless it is a bound of the same window.
-  void refine(const PlanNode&, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const override {
-    properties = inputs[0];
-    properties.is_append_only = true;
-    std::erase_if(properties.watermark_columns,
-                  [&](const WatermarkColumn& column) { return column.column != column_ && !column.is_window_bound; });
-    // A window function does not claim the column that it is ordered by.
-    if (closing_ && properties.watermark_column(column_) == nullptr) {
-      const int64_t lag_us = closing_->lag_us - (closing_->is_window ? 0 : 1);
-      properties.watermark_columns.push_back({column_, lag_us, closing_->is_window, closing_->starts});
-    }
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<WindowHold>(step, name, is_append_only_, closing_, column_);
-  }
-
- private:
-  bool is_append_only_;
-  std::optional<Closing> closing_;
-  size_t column_;
-};
-
 }  // namespace
 
-std::shared_ptr<const StepMethod> make_hold(bool is_append_only, std::optional<Closing> closing, size_t column) {
-  return std::make_shared<WindowHoldMethod>(is_append_only, closing, column);
+std::string WindowHoldMethod::stored_text(const PlanNode& /*step*/) const {
+  return fmt::format("hold 1 append-only {:d} column {} {}", is_append_only, time_column,
+                     closing ? closing->stored_text() : "open");
+}
+
+MethodLayout WindowHoldMethod::layout(const PlanNode& /*step*/) const {
+  return {.text = fmt::format("hold {:d}", is_append_only), .limits_us = limits_of(closing), .watermark_table = ".progress"};
+}
+
+std::string WindowHoldMethod::describe(const PlanNode& step) const {
+  return closing ? "emit on window close, by " + step.schema->fields[time_column].name : "materialize";
+}
+
+StepState WindowHoldMethod::state(const PlanNode& /*step*/) const {
+  if (!closing) return {StepState::Growth::kPerRow, "all input rows"};
+  return {StepState::Growth::kBounded, "each row", closing->until_text()};
+}
+
+// Another column may have closed by the time that a row is emitted, unless it is a bound of the same window.
+void WindowHoldMethod::refine(const PlanNode& /*step*/, const std::vector<PlanProperties>& inputs,
+                              PlanProperties& properties) const {
+  properties = inputs[0];
+  properties.is_append_only = true;
+  std::erase_if(properties.watermark_columns,
+                [&](const WatermarkColumn& column) { return column.column != time_column && !column.is_window_bound; });
+  // A window function does not claim the column that it is ordered by.
+  if (closing && properties.watermark_column(time_column) == nullptr) {
+    const int64_t lag_us = closing->lag_us - (closing->is_window ? 0 : 1);
+    properties.watermark_columns.push_back({time_column, lag_us, closing->is_window, closing->starts});
+  }
+}
+
+std::unique_ptr<Operator> WindowHoldMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<WindowHold>(step, name, is_append_only, closing, time_column);
 }
 
 }  // namespace weir::streams

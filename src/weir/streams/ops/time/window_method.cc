@@ -35,7 +35,7 @@ void emit_windowed(const SchemaPtr& schema, const Batch& delta, const std::vecto
 class WindowCopies final : public Operator {
  public:
   WindowCopies(const PlanNode& plan, const std::string& name, std::optional<Closing> closing)
-      : schema_(plan.schema), time_column_(plan.time_column), grid_(plan), closing_(closing), closed_(name) {}
+      : schema_(plan.schema), time_column_(plan.time_column), grid_(shape_of(plan)), closing_(closing), closed_(name) {}
 
   std::vector<Table*> tables() override { return {&closed_.table()}; }
 
@@ -110,7 +110,7 @@ class WindowCopies final : public Operator {
 class WindowPositions final : public Operator {
  public:
   WindowPositions(const PlanNode& plan, WindowOutput output) : schema_(plan.schema), time_column_(plan.time_column) {
-    if (output == WindowOutput::kSlices) grid_.emplace(plan);
+    if (output == WindowOutput::kSlices) grid_.emplace(shape_of(plan));
   }
 
   Step change(size_t, const Batch& delta, Output& out) override {
@@ -137,47 +137,6 @@ class WindowPositions final : public Operator {
   size_t time_column_;
   std::optional<WindowGrid> grid_;
   std::vector<uint32_t> rows_;
-};
-
-class TimeWindowMethod final : public StepMethod {
- public:
-  TimeWindowMethod(WindowOutput output, std::optional<Closing> closing) : output_(output), closing_(closing) {}
-
-  std::string stored_text(const PlanNode&) const override {
-    return fmt::format("window 1 output {} {}", static_cast<int>(output_), closing_ ? closing_->stored_text() : "open");
-  }
-
-  MethodLayout layout(const PlanNode&) const override {
-    return {.text = fmt::format("window {}", static_cast<int>(output_)), .limits_us = limits_of(closing_)};
-  }
-
-  std::string describe(const PlanNode& step) const override {
-    return describe_window(step) + (output_ == WindowOutput::kSlices ? ", in slices" : "");
-  }
-
-  StepState state(const PlanNode&) const override { return {}; }
-
-  // The windows may close later than the time column implies, or never.
-  void refine(const PlanNode& step, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
-    const size_t start = step.inputs.front()->schema->fields.size();
-    if (!closing_) std::erase_if(properties.watermark_columns, [&](const WatermarkColumn& one) { return one.column >= start; });
-    const WatermarkColumn* const end = properties.watermark_column(start + 1);
-    if (!closing_ || end == nullptr) return;
-    const int64_t later_us = closing_->lag_us - end->lag_us;
-    for (WatermarkColumn& column : properties.watermark_columns) {
-      if (column.column >= start) column.lag_us += later_us;
-    }
-  }
-
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    WEIR_ASSERT((output_ == WindowOutput::kTimes) == (step.window_kind == PlanNode::WindowKind::kSession));
-    if (output_ == WindowOutput::kWindows) return std::make_unique<WindowCopies>(step, name, closing_);
-    return std::make_unique<WindowPositions>(step, output_);
-  }
-
- private:
-  WindowOutput output_;
-  std::optional<Closing> closing_;
 };
 
 std::string describe_window_length(WindowLength length) {
@@ -213,8 +172,37 @@ std::string describe_window(const PlanNode& window) {
   return fmt::format("hopping window on {}, size {}, slide {}{}", time, size, slide, alignment);
 }
 
-std::shared_ptr<const StepMethod> make_window_method(WindowOutput output, std::optional<Closing> closing) {
-  return std::make_shared<TimeWindowMethod>(output, closing);
+std::string TimeWindowMethod::stored_text(const PlanNode& /*step*/) const {
+  return fmt::format("window 1 output {} {}", static_cast<int>(output), closing ? closing->stored_text() : "open");
+}
+
+MethodLayout TimeWindowMethod::layout(const PlanNode& /*step*/) const {
+  return {.text = fmt::format("window {}", static_cast<int>(output)), .limits_us = limits_of(closing)};
+}
+
+std::string TimeWindowMethod::describe(const PlanNode& step) const {
+  return describe_window(step) + (output == WindowOutput::kSlices ? ", in slices" : "");
+}
+
+StepState TimeWindowMethod::state(const PlanNode& /*step*/) const { return {}; }
+
+// The windows may close later than the time column implies, or never.
+void TimeWindowMethod::refine(const PlanNode& step, const std::vector<PlanProperties>& /*inputs*/,
+                              PlanProperties& properties) const {
+  const size_t start = step.inputs.front()->schema->fields.size();
+  if (!closing) std::erase_if(properties.watermark_columns, [&](const WatermarkColumn& one) { return one.column >= start; });
+  const WatermarkColumn* const end = properties.watermark_column(start + 1);
+  if (!closing || end == nullptr) return;
+  const int64_t later_us = closing->lag_us - end->lag_us;
+  for (WatermarkColumn& column : properties.watermark_columns) {
+    if (column.column >= start) column.lag_us += later_us;
+  }
+}
+
+std::unique_ptr<Operator> TimeWindowMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  WEIR_ASSERT((output == WindowOutput::kTimes) == (step.window_kind == PlanNode::WindowKind::kSession));
+  if (output == WindowOutput::kWindows) return std::make_unique<WindowCopies>(step, name, closing);
+  return std::make_unique<WindowPositions>(step, output);
 }
 
 }  // namespace weir::streams

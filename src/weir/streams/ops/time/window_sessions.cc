@@ -33,7 +33,7 @@ class SessionGroup final : public Operator, public GroupingOperator {
       : states_(plan, group, name),
         has_ttl_(plan.ttl_time != nullptr),
         emits_on_close_(group.emits_on_close),
-        gap_us_(has_ttl_ ? plan.ttl_us : group.window->window_us),
+        gap_us_(has_ttl_ ? plan.ttl_us : group.window.window_us),
         closing_(group.closing),
         sessions_(name + ".sessions", Table::Order::kSorted),
         expiry_(name + ".expiry"),
@@ -427,53 +427,42 @@ class SessionGroup final : public Operator, public GroupingOperator {
   std::string row_;
 };
 
-class SessionGroupMethod final : public StepMethod {
- public:
-  explicit SessionGroupMethod(WindowedGroup group) : group_(std::move(group)) {}
-
-  std::string stored_text(const PlanNode&) const override { return "sessions 1 " + group_.stored_text(); }
-  const WindowedGroup* windowed_group() const override { return &group_; }
-  bool emits_on_window_close() const override { return group_.emits_on_close; }
-  MethodLayout layout(const PlanNode&) const override { return group_.layout("sessions", ".progress"); }
-  std::string describe(const PlanNode& step) const override {
-    return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
-  }
-  StepState state(const PlanNode&) const override {
-    return {group_.closing ? StepState::Growth::kBounded : StepState::Growth::kPerKey, "one entry per session",
-            group_.closing ? group_.closing->until_text() : ""};
-  }
-  void refine(const PlanNode&, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
-    properties.is_append_only = group_.emits_on_close;
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<SessionGroup>(step, group_, name);
-  }
-
- private:
-  WindowedGroup group_;
-};
-
-class ExpiringGroupMethod final : public StepMethod {
- public:
-  std::string stored_text(const PlanNode&) const override { return "expiring group 1"; }
-  std::string describe(const PlanNode& step) const override { return describe_group(step); }
-  StepState state(const PlanNode& step) const override {
-    return {StepState::Growth::kBounded, "one entry per group", fmt::format("{} after its latest row", span_text(step.ttl_us))};
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    const WindowedGroup group{.roles = std::vector<KeyRole>(step.columns.size(), KeyRole::kOther),
-                              .is_append_only = true,
-                              .closing = Closing::of({}, 0)};
-    return std::make_unique<SessionGroup>(step, group, name);
-  }
-};
-
 }  // namespace
 
-std::shared_ptr<const StepMethod> make_session_group(WindowedGroup group) {
-  return std::make_shared<SessionGroupMethod>(std::move(group));
+std::string SessionGroupMethod::stored_text(const PlanNode& /*step*/) const { return "sessions 1 " + group.stored_text(); }
+
+MethodLayout SessionGroupMethod::layout(const PlanNode& /*step*/) const { return group.layout("sessions", ".progress"); }
+
+std::string SessionGroupMethod::describe(const PlanNode& step) const {
+  return describe_group(step) + (group.emits_on_close ? ", emitted on window close" : "");
 }
 
-std::shared_ptr<const StepMethod> make_expiring_group() { return std::make_shared<ExpiringGroupMethod>(); }
+StepState SessionGroupMethod::state(const PlanNode& /*step*/) const {
+  return {group.closing ? StepState::Growth::kBounded : StepState::Growth::kPerKey, "one entry per session",
+          group.closing ? group.closing->until_text() : ""};
+}
+
+void SessionGroupMethod::refine(const PlanNode& /*step*/, const std::vector<PlanProperties>& /*inputs*/,
+                                PlanProperties& properties) const {
+  properties.is_append_only = group.emits_on_close;
+}
+
+std::unique_ptr<Operator> SessionGroupMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<SessionGroup>(step, group, name);
+}
+
+std::string ExpiringGroupMethod::stored_text(const PlanNode& /*step*/) const { return "expiring group 1"; }
+
+std::string ExpiringGroupMethod::describe(const PlanNode& step) const { return describe_group(step); }
+
+StepState ExpiringGroupMethod::state(const PlanNode& step) const {
+  return {StepState::Growth::kBounded, "one entry per group", fmt::format("{} after its latest row", span_text(step.ttl_us))};
+}
+
+std::unique_ptr<Operator> ExpiringGroupMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  const WindowedGroup group{
+      .roles = std::vector<KeyRole>(step.columns.size(), KeyRole::kOther), .is_append_only = true, .closing = Closing::of({}, 0)};
+  return std::make_unique<SessionGroup>(step, group, name);
+}
 
 }  // namespace weir::streams

@@ -82,7 +82,7 @@ class SlicedGroup final : public Operator, public GroupingOperator {
  public:
   SlicedGroup(const PlanNode& plan, const WindowedGroup& group, const std::string& name)
       : states_(plan, group, name),
-        grid_(*group.window),
+        grid_(group.window),
         closing_(group.closing),
         emits_on_close_(group.emits_on_close),
         slices_(name + ".slices", Table::Order::kSorted),
@@ -403,35 +403,6 @@ class SlicedGroup final : public Operator, public GroupingOperator {
   std::string buffer_;
 };
 
-class SlicedGroupMethod final : public StepMethod {
- public:
-  explicit SlicedGroupMethod(WindowedGroup group) : group_(std::move(group)) {}
-
-  std::string stored_text(const PlanNode&) const override { return "slices 1 " + group_.stored_text(); }
-  const WindowedGroup* windowed_group() const override { return &group_; }
-  bool emits_on_window_close() const override { return group_.emits_on_close; }
-  MethodLayout layout(const PlanNode&) const override { return group_.layout("slices", ""); }
-  std::string describe(const PlanNode& step) const override {
-    return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
-  }
-  StepState state(const PlanNode&) const override {
-    return {group_.closing ? StepState::Growth::kBounded : StepState::Growth::kPerKey, "one entry per key and slice",
-            group_.closing ? group_.closing->until_text() : ""};
-  }
-  void refine(const PlanNode&, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
-    properties.is_append_only = group_.emits_on_close;
-    // Another column may have closed by the time that a row is emitted.
-    if (group_.emits_on_close)
-      std::erase_if(properties.watermark_columns, [](const WatermarkColumn& column) { return !column.is_window_bound; });
-  }
-  std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<SlicedGroup>(step, group_, name);
-  }
-
- private:
-  WindowedGroup group_;
-};
-
 }  // namespace
 
 bool can_slice(const PlanNode& group, bool is_append_only) {
@@ -441,8 +412,29 @@ bool can_slice(const PlanNode& group, bool is_append_only) {
   });
 }
 
-std::shared_ptr<const StepMethod> make_sliced_group(WindowedGroup group) {
-  return std::make_shared<SlicedGroupMethod>(std::move(group));
+std::string SlicedGroupMethod::stored_text(const PlanNode& /*step*/) const { return "slices 1 " + group.stored_text(); }
+
+MethodLayout SlicedGroupMethod::layout(const PlanNode& /*step*/) const { return group.layout("slices", ""); }
+
+std::string SlicedGroupMethod::describe(const PlanNode& step) const {
+  return describe_group(step) + (group.emits_on_close ? ", emitted on window close" : "");
+}
+
+StepState SlicedGroupMethod::state(const PlanNode& /*step*/) const {
+  return {group.closing ? StepState::Growth::kBounded : StepState::Growth::kPerKey, "one entry per key and slice",
+          group.closing ? group.closing->until_text() : ""};
+}
+
+void SlicedGroupMethod::refine(const PlanNode& /*step*/, const std::vector<PlanProperties>& /*inputs*/,
+                               PlanProperties& properties) const {
+  properties.is_append_only = group.emits_on_close;
+  // Another column may have closed by the time that a row is emitted.
+  if (group.emits_on_close)
+    std::erase_if(properties.watermark_columns, [](const WatermarkColumn& column) { return !column.is_window_bound; });
+}
+
+std::unique_ptr<Operator> SlicedGroupMethod::make_operator(const PlanNode& step, const std::string& name) const {
+  return std::make_unique<SlicedGroup>(step, group, name);
 }
 
 }  // namespace weir::streams
