@@ -123,7 +123,7 @@ TEST(StoredPlans, differ_where_texts_do_not) {
 }
 
 TEST(StoredPlans, of_a_later_release_are_rejected) {
-  const std::string stored = 
+  const std::string stored =
       stored_view("AS SELECT initcap(name) AS a, window_end, count(*) FROM TUMBLE(events, at, INTERVAL '1 hour') GROUP BY 1, 2");
   const std::pair<std::string_view, std::string_view> edits[] = {{R"("version":1)", R"("version":2)"},
                                                                  {R"("revision":2)", R"("revision":3)"},
@@ -134,6 +134,14 @@ TEST(StoredPlans, of_a_later_release_are_rejected) {
     EXPECT_EQ(error_of_edited_plan(stored, part, replacement).code(), ErrorCode::kUnsupportedVersion) << replacement;
   EXPECT_THAT(error_of_edited_plan(stored, R"("inputs":[1])", R"("inputs":[9])").message(), HasSubstr("out of range"));
   EXPECT_THAT(error_of_edited_plan(stored, R"("inputs":[1])", R"("inputs":[])").message(), HasSubstr("do not fit"));
+}
+
+TEST(StoredPlans, cannot_hold_a_catalog) {
+  const Result<streams::PlanPtr> plan = plan_stored_view("AS SELECT format_type(id::integer, NULL) AS a FROM users");
+  ASSERT_TRUE(plan.has_value()) << plan.error().message();
+  const Result<std::string> stored = streams::store_plan(**plan);
+  ASSERT_FALSE(stored.has_value());
+  EXPECT_THAT(stored.error().message(), HasSubstr("format_type"));
 }
 
 // Property: a damaged plan is rejected, or is loaded and can be stored again. Fails if the loader crashes.
