@@ -60,7 +60,7 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink(total, ", on_change = 'keep_history'"))
         self.insert(7)
         self.eventually(self.target.items, [{"_op": "upsert", "k": True, "n": 107}])
-        second = self.sink(total).replace("SINK out", "SINK second")
+        second = self.sink(total).replace("SINK out", "SINK second").replace("/in'", "/in?second'")
         self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, second)
         self.node.query("DROP SINK out")
         for statement in (self.sink(total), self.sink(total).replace("127.0.0.1", "localhost")):
@@ -80,6 +80,59 @@ class SinkEdits(NodeTest):
         self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, total.format("c"))
         self.node.command("topic", "delete", "copy")
         self.node.query(total.format("c"))
+
+    def test_a_stopped_sink_does_not_lower_a_total(self):
+        """Fails if a sink follows a view that was rebuilt with loss while FORCE had stopped the sink."""
+        view = "CREATE MATERIALIZED VIEW total AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
+        drop, resume = "DROP MATERIALIZED VIEW total FORCE", "ALTER SINK copy RESUME"
+        self.insert(100)
+        self.node.query(view, "CREATE SINK copy FROM total")
+        self.eventually(self.copied, [100])
+        self.node.query(drop, view, resume)
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        edited = view.replace("n > 0", "n > 1")
+        self.assertRaisesRegex(Failure, "cannot compute again", self.node.sql, f"{drop}; {edited}; {resume}")
+        self.node.query(drop, view)
+        self.insert(7)
+        for statement in (resume, "CREATE OR REPLACE SINK copy FROM total"):
+            self.assertRaisesRegex(Failure, "cannot compute again", self.node.sql, statement)
+        self.assertNotIn(7, self.copied())
+        self.node.sql(f"{resume}; ALTER SINK copy ACCEPT")
+        self.eventually(lambda: 7 in self.copied())
+
+    def test_a_stopped_sink_resumes_from_its_own_state(self):
+        self.insert(100)
+        self.node.query("CREATE SINK copy AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1")
+        self.eventually(self.copied, [100])
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.node.query("DROP TABLE events FORCE", "CREATE TABLE events (n int) WITH (topic = 'events')", "ALTER SINK copy RESUME")
+        self.insert(7)
+        self.eventually(self.copied, [100, 107])
+
+    def test_two_sinks_do_not_void_each_other(self):
+        first = self.sink("AS SELECT n, count(*) FROM events WHERE n = 1 GROUP BY 1")
+        second = first.replace("SINK out", "SINK second").replace("n = 1", "n = 2")
+        self.assertRaisesRegex(Failure, "another sink at its URL", self.node.sql, f"{first}; {second}")
+        self.node.query(first)
+        self.assertRaisesRegex(Failure, "another sink at its URL", self.node.sql, second)
+        self.node.query(second.replace("/in'", "/in?part=2'"), "ALTER SINK out REBUILD")
+
+    def test_a_restore_keeps_what_dropped_sinks_have_read(self):
+        """Fails if the renumbered offsets hide a loss, or a restore of all records counts as one."""
+        self.node.query("CREATE TABLE whole (n int)", "INSERT INTO whole VALUES (1)")
+        self.insert(100)
+        lossy, whole = (f"CREATE SINK of_{t} AS SELECT n, count(*) FROM {t} GROUP BY 1" for t in ("events", "whole"))
+        self.node.query(lossy, whole)
+        for sink in ("of_events", "of_whole"):
+            self.eventually(lambda sink=sink: len(self.node.sink_records(sink)), 1)
+        self.node.query("DROP SINK of_events", "DROP SINK of_whole")
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.insert(7)
+        backup, restored = self.node.work / "backup", self.start_node()
+        self.node.command("backup", "--to", str(backup))
+        restored.command("restore", str(backup))
+        self.assertRaisesRegex(Failure, "recreated or restored", restored.query, lossy)
+        restored.query(whole)
 
     def test_a_new_sink_finds_the_history_in_a_view(self):
         self.insert(100)

@@ -65,6 +65,21 @@ void move_to_restored_topic(const OffsetMaps& offsets, Uuid id, engine::TopicOff
   }
 }
 
+// A history keeps the old ID of a topic that has lost records, so that the loss remains known.
+void translate_history(const BackupTopic& topic, const std::map<std::string, Uuid>& ids, const OffsetMaps& offsets,
+                       bool needs_every_record, engine::StateHistory& history) {
+  for (auto* const list : {&history.lookup_ends, &history.table_ends}) {
+    for (engine::TopicOffsets& ends : *list) {
+      if (ends.topic == topic.name && ends.id == topic.id) move_to_restored_topic(offsets, ids.at(topic.name), ends);
+    }
+  }
+  const auto first = std::ranges::find(history.first, topic.name, &engine::TopicOffsets::topic);
+  if (first == history.first.end()) return;
+  if (first->id.is_zero()) first->id = topic.id;
+  if (first->id == topic.id && has_all_records(topic, *first, needs_every_record))
+    move_to_restored_topic(offsets, ids.at(topic.name), *first);
+}
+
 }  // namespace
 
 void translate_skip_offsets(const OffsetMaps& offsets, engine::ObjectsFile& file) {
@@ -88,21 +103,19 @@ void translate_histories(const std::vector<BackupTopic>& topics, const std::map<
     const engine::DataflowDefinition* const dataflow = objects.dataflow(*entry);
     if (dataflow == nullptr) continue;
     for (const BackupTopic& topic : topics) {
-      for (auto* const list : {&entry->history.lookup_ends, &entry->history.table_ends}) {
-        for (engine::TopicOffsets& ends : *list) {
-          if (ends.topic == topic.name && ends.id == topic.id) move_to_restored_topic(offsets, ids.at(topic.name), ends);
-        }
-      }
-      if (std::ranges::count(dataflow->sources, topic.name, &streams::SourceDefinition::topic) == 0) continue;
-      std::vector<engine::TopicOffsets>& all = entry->history.first;
-      auto first = std::ranges::find(all, topic.name, &engine::TopicOffsets::topic);
-      if (first == all.end()) first = all.insert(all.end(), {topic.name});
-      if (first->id.is_zero()) first->id = topic.id;
       const bool needs_every_record = std::ranges::any_of(dataflow->sources, [&](const streams::SourceDefinition& source) {
         return source.topic == topic.name && engine::needs_every_record(*dataflow, source);
       });
-      if (first->id == topic.id && has_all_records(topic, *first, needs_every_record))
-        move_to_restored_topic(offsets, ids.at(topic.name), *first);
+      if (std::ranges::contains(dataflow->sources, topic.name, &streams::SourceDefinition::topic) &&
+          !std::ranges::contains(entry->history.first, topic.name, &engine::TopicOffsets::topic))
+        entry->history.first.push_back({topic.name});
+      translate_history(topic, ids, offsets, needs_every_record, entry->history);
+    }
+  }
+  for (engine::FormerSink& sink : objects.file.former_sinks) {
+    for (auto& [name, history] : sink.histories) {
+      // Its plan is unknown, and may have needed the records that compaction has removed.
+      for (const BackupTopic& topic : topics) translate_history(topic, ids, offsets, true, history);
     }
   }
   file = std::move(objects.file);

@@ -5,11 +5,9 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/file_edit.h"
-#include "weir/engine/catalog/former_sinks.h"
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/state_reuse.h"
-#include "weir/engine/query_error.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/takeover/step_values.h"
 
@@ -29,7 +27,6 @@ EditPlanner::EditPlanner(const Objects& before, const Names& defined, const Edit
   discard_saved_versions(request.discarded, next_.file);
   for (size_t i = 0; request.has_versions() && i < before.file.objects.size(); ++i) {
     const ObjectEntry& old = before.file.objects[i];
-    if (old.kind == sql::ObjectKind::kSink) note_if_leaving(old);
     if ((!old.is_view() && !old.is_output()) || request.dropped.contains(old.name)) continue;
     const ObjectEntry* const now = std::as_const(next_).entry(old.name, i);
     if (now == nullptr || now->kind != old.kind) (old.is_view() ? implied_drops_ : dropped_outputs_).push_back(&old);
@@ -42,7 +39,7 @@ Result<ObjectChange> EditPlanner::place(ObjectEntry& entry, const ObjectEntry* o
   entry.frozen.reset();
   WEIR_CHECK(decide(subject));
   WEIR_CHECK(check_no_repeated_rows(subject));
-  WEIR_CHECK(protect_former_rows(subject));
+  if (entry.kind == sql::ObjectKind::kSink && request_.has_versions()) WEIR_CHECK(targets_.check(entry, old, loss_context()));
   if (subject.change.effect != ObjectChange::Effect::kNone) subject.change.target = target_name_of(*subject.running);
   if (replaced_.contains(entry.name) && !continuations_.contains(entry.name)) differing_.insert(entry.name);
   if (differing_.contains(entry.name)) diverging_.insert(entry.name);
@@ -108,53 +105,6 @@ Result<bool> EditPlanner::reuse_state(Subject& subject) {
         name_of(entry.kind), entry.name, continued.error().message(), alter_statement(entry, "REBUILD")));
   }
   return true;
-}
-
-// Whether a sink has been created for a table, but has not written to it.
-bool EditPlanner::is_yet_to_arrive(const ObjectEntry& sink) const {
-  return sink.former_rows != streams::FormerRows::kReplaceable && request_.has_versions() &&
-         request_.facts->dataflow(sink.name).has_no_commit;
-}
-
-void EditPlanner::note_if_leaving(const ObjectEntry& old) {
-  const ObjectEntry* const now = std::as_const(next_).entry(old.name);
-  const bool remains = now != nullptr && now->kind == old.kind && !request_.dropped.contains(old.name);
-  if ((remains && now->sql == old.sql) || before_.dataflow(old) == nullptr || is_yet_to_arrive(old)) return;
-  if (remains && (!next_.definitions.has_dataflow(old.name) ||
-                  has_same_location(*before_.dataflow(old), next_.definitions.for_job(old.name, std::nullopt))))
-    return;
-  note_former_sink(before_, old, next_.file.former_sinks);
-}
-
-// For a sink that arrives at a target. A topic or a service cannot tell whose rows it has, so they are protected here. A table
-// can, so its connector decides (connect/sink/former_rows.h).
-Result<void> EditPlanner::protect_former_rows(Subject& subject) const {
-  ObjectEntry& entry = subject.entry;
-  const ObjectEntry* const old = subject.old;
-  if (entry.kind != sql::ObjectKind::kSink || !request_.has_versions() || !plan_.new_dataflows.contains(entry.name)) return {};
-  const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
-  const bool arrives = old == nullptr || request_.dropped.contains(entry.name) ||
-                       (is_yet_to_arrive(*old) && !request_.rebuilt.contains(entry.name)) ||
-                       (subject.running != nullptr && !may_have_same_target(*subject.running, wanted));
-  if (!arrives) return {};
-  FormerRowsVerdict verdict{streams::FormerRows::kReplaceable};
-  if (!request_.accepts_all) verdict = judge_former_rows(loss_context(), wanted);
-  if (wanted.connector() != nullptr && wanted.connector()->stores_progress()) {
-    entry.former_rows = verdict.rows;
-    plan_.former_losses[entry.name] = std::move(verdict.loss);
-    return {};
-  }
-  const std::string& topic = std::get<streams::SinkDefinition>(wanted.definition).topic;
-  if (verdict.rows == streams::FormerRows::kIrreplaceable &&
-      (wanted.connector() != nullptr || request_.facts->topic(topic).may_have_records())) {
-    return fail(query_error(
-        SqlState::kObjectNotInPrerequisiteState,
-        fmt::format("sink \"{}\" would overwrite the rows of an earlier sink, and cannot compute all of them again: {}",
-                    entry.name, verdict.loss),
-        "Use another target, or accept the loss with weir sql load --yes, with a file or -e STATEMENT."));
-  }
-  forget_former_sinks(wanted, next_.file.former_sinks);
-  return {};
 }
 
 LossContext EditPlanner::loss_context() const {

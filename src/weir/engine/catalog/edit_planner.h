@@ -22,6 +22,7 @@
 #include "weir/engine/catalog/continuation.h"
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/saved_versions.h"
+#include "weir/engine/catalog/target_guard.h"
 
 namespace weir::engine {
 
@@ -57,9 +58,6 @@ class EditPlanner {
   // Returns false if the dataflow has to be rebuilt.
   Result<bool> reuse_state(Subject& subject);
 
-  bool is_yet_to_arrive(const ObjectEntry& sink) const;
-  void note_if_leaving(const ObjectEntry& old);
-  Result<void> protect_former_rows(Subject& subject) const;
   LossContext loss_context() const;
   Result<void> check_new_sink(const ObjectEntry& entry) const;
   Result<void> check_no_renamed_output(const ObjectEntry& entry) const;
@@ -107,6 +105,7 @@ class EditPlanner {
   ChangePlan& plan_;
   Objects& next_ = plan_.next;
   const VersionEdit edit_{before_, next_, now_us_};
+  TargetGuard targets_{before_, request_, plan_};
   std::vector<const ObjectEntry*> implied_drops_;    // the views that a file no longer defines
   std::vector<const ObjectEntry*> dropped_outputs_;  // likewise
   // Views, by what the edit does to them. Each of the last two sets includes those above it.

@@ -221,7 +221,8 @@ Result<void> EditPlanner::check_rebuild_keeps_rows(const Subject& subject) const
   if (loss.empty()) return {};
   return fail(query_error(
       SqlState::kObjectNotInPrerequisiteState, fmt::format("sink \"{}\" cannot compute all of its rows again: {}", name, loss),
-      "To accept the loss, use weir sql load --yes -e STATEMENT. After a recovery, RESUME KEEP ROWS continues instead."));
+      fmt::format("To accept the loss, use weir sql load --yes -e STATEMENT.{}",
+                  subject.running->connector() == nullptr ? "" : " After a recovery, RESUME KEEP ROWS continues instead.")));
 }
 
 Result<void> EditPlanner::check_no_repeated_rows(const Subject& subject) const {

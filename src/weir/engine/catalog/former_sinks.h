@@ -22,7 +22,6 @@ struct FormerRowsVerdict {
   streams::FormerRows rows = streams::FormerRows::kUnknown;
   std::string loss = {};  // the reason for kIrreplaceable
 };
-// `sink` starts without state.
 FormerRowsVerdict judge_former_rows(const LossContext& context, const DataflowDefinition& sink);
 
 }  // namespace weir::engine

@@ -343,6 +343,7 @@ Histories histories_of(const Objects& objects, const ObjectEntry& entry) {
 
 std::string find_loss(const LossContext& context, const Histories& old, const DataflowDefinition& wanted) {
   std::vector<ComparedDataflow> later = next_dataflows(context, wanted);
+  if (!context.new_dataflows.contains(wanted.name)) later.front().history = &context.next.entry(wanted.name)->history;
   Histories gone = old;
   std::erase_if(later, [&](const ComparedDataflow& view) {
     const auto was = gone.find(view.dataflow.name);

@@ -31,7 +31,7 @@ std::string find_loss(const LossContext& context, const ObjectEntry& old, const 
 // By name: what the dataflow and the views below it have read.
 using Histories = std::map<std::string, StateHistory>;
 Histories histories_of(const Objects& objects, const ObjectEntry& entry);
-// The same for a dataflow of which only that is left.
+// The same for a dataflow of which only that is left. Here `wanted` may also keep its state.
 std::string find_loss(const LossContext& context, const Histories& old, const DataflowDefinition& wanted);
 
 // The same for a saved version that was stopped while records were deleted.

@@ -1,0 +1,137 @@
+#include "weir/engine/catalog/target_guard.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/former_sinks.h"
+#include "weir/engine/catalog/output_effects.h"
+#include "weir/engine/catalog/state_reuse.h"
+#include "weir/engine/query_error.h"
+
+namespace weir::engine {
+namespace {
+
+using streams::FormerRows;
+
+// Empty unless it is an HTTP sink.
+std::string service_url_of(const DataflowDefinition& sink) {
+  const streams::ConnectorSinkDefinition* const connector = sink.connector();
+  return connector == nullptr || connector->stores_progress() ? "" : std::string(connector->options.value_of("url"));
+}
+
+bool begins_with_truncate(const DataflowDefinition& sink) {
+  return !service_url_of(sink).empty() && !sink.connector()->is_append_only && !sink.connector()->writes_documents();
+}
+
+bool target_may_have_rows(const DataflowDefinition& sink, InputFacts& facts) {
+  return sink.connector() != nullptr || facts.topic(std::get<streams::SinkDefinition>(sink.definition).topic).may_have_records();
+}
+
+}  // namespace
+
+TargetGuard::TargetGuard(const Objects& before, const EditRequest& request, ChangePlan& plan)
+    : before_(before), request_(request), plan_(plan) {
+  for (const ObjectEntry& old : before.file.objects) {
+    if (!request.has_versions() || old.kind != sql::ObjectKind::kSink || before.dataflow(old) == nullptr) continue;
+    // A sink without its input has left already.
+    if (!old.has_dropped_input() && (leaves(old) || loses_input(old)) && !is_yet_to_arrive(old))
+      note_former_sink(before, old, plan.next.file.former_sinks);
+  }
+}
+
+bool TargetGuard::leaves(const ObjectEntry& old) const {
+  const Objects& next = plan_.next;
+  const ObjectEntry* const now = next.entry(old.name);
+  if (now == nullptr || now->kind != old.kind || request_.dropped.contains(old.name)) return true;
+  return now->sql != old.sql && next.definitions.has_dataflow(old.name) &&
+         !has_same_location(*before_.dataflow(old), next.definitions.for_job(old.name, std::nullopt));
+}
+
+bool TargetGuard::loses_input(const ObjectEntry& old) const {
+  const auto is_dropped = [&](const std::string& input) { return request_.dropped.contains(input); };
+  return !request_.dropped.empty() && std::ranges::any_of(dependencies_of(before_.catalog, old.name), is_dropped);
+}
+
+// Whether a sink has been created for a table, but has not written to it.
+bool TargetGuard::is_yet_to_arrive(const ObjectEntry& sink) const {
+  return sink.former_rows != FormerRows::kReplaceable && request_.facts->dataflow(sink.name).has_no_commit;
+}
+
+Result<void> TargetGuard::check(ObjectEntry& entry, const ObjectEntry* old, const LossContext& context) {
+  const bool is_new = old == nullptr || request_.dropped.contains(entry.name);
+  const bool starts_over = plan_.new_dataflows.contains(entry.name);
+  const bool returns = !is_new && !entry.has_dropped_input() && (old->has_dropped_input() || loses_input(*old));
+  if (!starts_over && !returns) return {};
+  const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, std::nullopt);
+  const DataflowDefinition* const running = is_new ? nullptr : before_.dataflow(*old);
+  if (starts_over &&
+      (running == nullptr || service_url_of(*running) != service_url_of(wanted) || !begins_with_truncate(*running)))
+    WEIR_CHECK(claim_url(wanted));
+  const bool arrives = is_new || (is_yet_to_arrive(*old) && !request_.rebuilt.contains(entry.name)) ||
+                       (running != nullptr && !may_have_same_target(*running, wanted));
+  if (starts_over && arrives) return check_arrival(entry, wanted, context);
+  return returns ? check_return(entry, wanted, context) : Result<void>();
+}
+
+// A topic or a service cannot tell whose rows it has, so they are protected here. A table can, so its connector decides
+// (connect/sink/former_rows.h).
+Result<void> TargetGuard::check_arrival(ObjectEntry& entry, const DataflowDefinition& wanted, const LossContext& context) {
+  FormerRowsVerdict verdict{FormerRows::kReplaceable};
+  if (!request_.accepts_all) verdict = judge_former_rows(context, wanted);
+  if (wanted.connector() != nullptr && wanted.connector()->stores_progress()) {
+    entry.former_rows = verdict.rows;
+    plan_.former_losses[entry.name] = std::move(verdict.loss);
+    return {};
+  }
+  if (verdict.rows == FormerRows::kIrreplaceable && target_may_have_rows(wanted, context.facts)) {
+    return fail(query_error(
+        SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("sink \"{}\" would overwrite the rows of an earlier sink, and cannot compute all of them again: {}",
+                    entry.name, verdict.loss),
+        "Use another target, or accept the loss with weir sql load --yes, with a file or -e STATEMENT."));
+  }
+  forget_former_sinks(wanted, plan_.next.file.former_sinks);
+  return {};
+}
+
+// Its inputs may have been rebuilt while it was stopped, and no saved version has waited for it.
+Result<void> TargetGuard::check_return(const ObjectEntry& entry, const DataflowDefinition& wanted, const LossContext& context) {
+  const bool overwrites =
+      effect_of(wanted, plan_.new_dataflows.contains(entry.name) ? &wanted : nullptr) == ObjectChange::Effect::kOverwritesRows;
+  if (overwrites && !request_.accepts_all && !request_.accepted.contains(entry.name)) {
+    const FormerRowsVerdict verdict = judge_former_rows(context, wanted);
+    if (verdict.rows == FormerRows::kIrreplaceable && target_may_have_rows(wanted, context.facts)) {
+      return fail(query_error(
+          SqlState::kObjectNotInPrerequisiteState,
+          fmt::format("sink \"{}\" would overwrite rows that its new inputs cannot compute again: {}", entry.name, verdict.loss),
+          fmt::format("To accept the loss, add {} to this request, or use weir sql load --yes.",
+                      alter_statement(entry, "ACCEPT"))));
+    }
+  }
+  forget_former_sinks(wanted, plan_.next.file.former_sinks);
+  return {};
+}
+
+Result<void> TargetGuard::claim_url(const DataflowDefinition& wanted) {
+  const std::string url = service_url_of(wanted);
+  if (url.empty()) return {};
+  if (!urls_) {
+    urls_.emplace();
+    for (const ObjectEntry& old : before_.file.objects) {
+      const DataflowDefinition* const sink = old.kind == sql::ObjectKind::kSink ? before_.dataflow(old) : nullptr;
+      const ObjectEntry* const now = std::as_const(plan_.next).entry(old.name);
+      if (sink == nullptr || now == nullptr || request_.dropped.contains(old.name)) continue;
+      if (now->sql == old.sql && old.name != wanted.name) urls_->insert(service_url_of(*sink));
+    }
+  }
+  if (urls_->insert(url).second || !begins_with_truncate(wanted) || request_.accepts_all) return {};
+  return fail(query_error(
+      SqlState::kObjectNotInPrerequisiteState,
+      fmt::format("sink \"{}\" would begin with \"truncate\", which also voids the rows of another sink at its URL", wanted.name),
+      "Give each sink its own URL, or combine their queries. If the service tells them apart, use weir sql load --yes."));
+}
+
+}  // namespace weir::engine
