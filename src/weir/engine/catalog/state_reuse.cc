@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/continuation.h"
+#include "weir/engine/catalog/planner_differences.h"
 #include "weir/sql/parser/query_syntax.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/statement_rewrite.h"
@@ -137,7 +138,16 @@ bool needs_planner_of(const Objects& before, const ObjectEntry& old, const Objec
   current.statements.back().planner = planner_of_state(old);
   const Result<DataflowDefinition> planned = plan_recipe(old.name, current);
   if (!planned || *planned->plan()->schema != *wanted.plan()->schema) return false;
-  if (may_continue && !old.frozen && plan_continuation(running, *planned, {})) return true;
+  if (may_continue && !old.frozen && plan_continuation(running, *planned, {})) {
+    // SQL that is typed today must not get the faults of that version.
+    PlanRecipe unedited{before.statements_of(old), old.recipe.not_inlined};
+    unedited.statements.back().planner = sql::kPlannerVersion;
+    const Result<DataflowDefinition> replanned = plan_recipe(old.name, unedited);
+    const Result<DataflowDefinition> edited =
+        plan_recipe(old.name, {next.current_statements_of(old.name), old.recipe.not_inlined});
+    return !replanned || !edited ||
+           add_same_computations({*running.plan(), *planned->plan()}, {*replanned->plan(), *edited->plan()});
+  }
   return have_same_options(before, old, next) && *wanted.plan()->schema == *running.plan()->schema &&
          current_signature(running, {before.statements_of(old), old.recipe.not_inlined}) == current_signature(wanted, current);
 }

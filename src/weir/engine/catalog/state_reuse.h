@@ -26,7 +26,8 @@ Names dependencies_of(const sql::Catalog& catalog, std::string_view name, const 
 Names input_topics_of(const sql::Catalog& catalog, std::string_view name);
 
 // A statement that can use the state of an earlier version keeps the planner version of that state. The catalog would otherwise
-// describe a plan with other properties than the one that runs.
+// describe a plan with other properties than the one that runs. An edit that adds something which that version computes
+// differently gets the current version.
 void keep_planner_versions(const Objects& before, const Names& defined, bool may_continue, ObjectsFile& file);
 // A dataflow that starts without state moves to the current version, unless that would change its columns. It must move if it
 // reads a newer plain view, whose steps an earlier version may be unable to execute. Returns false if `file` is unchanged.
