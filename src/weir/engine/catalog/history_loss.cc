@@ -8,6 +8,7 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/source/table_start.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::engine {
@@ -61,6 +62,16 @@ TopicOffsets offsets_of_topic(const std::vector<TopicOffsets>& topics, const std
   TopicOffsets offsets = found == topics.end() ? TopicOffsets{topic} : *found;
   offsets.offsets.resize(std::max(offsets.offsets.size(), partitions_min));
   return offsets;
+}
+
+// Skips the records that belong to a dropped table.
+TopicOffsets after_table_start(TopicOffsets first, const streams::SourceDefinition& source) {
+  for (size_t i = 0; source.table_start != nullptr && i < source.table_start->offsets.size(); ++i) {
+    if (source.table_start->offsets[i] <= (i < first.offsets.size() ? first.offsets[i] : 0)) continue;
+    first.offsets.resize(std::max(first.offsets.size(), i + 1));
+    first.offsets[i] = source.table_start->offsets[i];
+  }
+  return first;
 }
 
 // How much later than the time of a record `time` can be, in the rows of `input` that the record contributes to.
@@ -137,13 +148,17 @@ class LossFinder {
   // The old plan is unknown, so each new one stands in for it.
   std::string compare(const StateHistory& old, const std::vector<ComparedDataflow>& later) {
     for (const TopicOffsets& first : old.first) {
-      if (!is_read_by(later, first.topic) && !is_intact(first))
-        return "it does not read a topic that the earlier sink has read, and that topic has lost records";
+      if (!is_read_by(later, first.topic) && !remains_readable(first))
+        return "it does not read an input of the earlier sink, which has been dropped or has lost records";
     }
     for (const ComparedDataflow& next : later) {
       const ComparedDataflow was{next.dataflow, &old};
       for (const streams::SourceDefinition& source : next.dataflow.sources) {
         if (!std::ranges::contains(old.first, source.topic, &TopicOffsets::topic)) continue;
+        const TopicOffsets first = offsets_of_topic(old.first, source.topic, 0);
+        if (is_captured_again(next.dataflow, source, first)) continue;
+        if (after_table_start(first, source) != first)
+          return fmt::format("table \"{}\" was created again without its rows", source.name);
         std::string loss =
             next.history == nullptr ? lost_records(was, next.dataflow, source) : later_start(was, next, source.topic);
         if (!loss.empty()) return loss;
@@ -154,12 +169,29 @@ class LossFinder {
   }
 
  private:
-  bool is_intact(const TopicOffsets& first) {
+  // Whether the table of a database has a new topic, which begins with a snapshot of all of its rows.
+  bool is_captured_again(const DataflowDefinition& reader, const streams::SourceDefinition& source, const TopicOffsets& first) {
+    const sql::ObjectPtr table = context_.next.catalog.find(source.name);
+    if (table == nullptr || table->parent.empty() || (!source.key.empty() && needs_every_record(reader, source))) return false;
+    const TopicFacts& topic = facts_.topic(source.topic);
+    return topic.state != TopicFacts::State::kUnknown && topic.id != first.id &&
+           std::ranges::all_of(topic.partitions, [](const TopicFacts::Partition& one) { return one.start == 0; });
+  }
+
+  // Whether the records from `first` on can still be queried, or there are none.
+  bool remains_readable(const TopicOffsets& first) {
     const TopicFacts& topic = facts_.topic(first.topic);
     if (topic.state != TopicFacts::State::kPresent) return topic.state == TopicFacts::State::kAbsent && first.id.is_zero();
     const TopicOffsets all = offsets_of_topic({first}, first.topic, topic.partitions.size());
-    return (first.id.is_zero() || first.id == topic.id) &&
-           std::ranges::equal(topic.partitions, all.offsets, std::less_equal(), &TopicFacts::Partition::start);
+    const auto are_within = [&](int64_t TopicFacts::Partition::* bound) {
+      return std::ranges::equal(topic.partitions, all.offsets, std::less_equal(), bound);
+    };
+    const auto reads_it = [&](const ObjectEntry& entry) {
+      const streams::SourceDefinition* const source = context_.next.definitions.source(entry.name);
+      return source != nullptr && source->topic == first.topic && after_table_start(all, *source) == all;
+    };
+    return (first.id.is_zero() || first.id == topic.id) && are_within(&TopicFacts::Partition::start) &&
+           (are_within(&TopicFacts::Partition::end) || std::ranges::any_of(context_.next.file.objects, reads_it));
   }
 
   static bool is_read_by(const std::vector<ComparedDataflow>& dataflows, const std::string& topic) {
@@ -333,9 +365,10 @@ Histories histories_of(const Objects& objects, const ObjectEntry& entry) {
   for (const ComparedDataflow& one : old_dataflows(objects, entry)) {
     StateHistory& history = histories[one.dataflow.name] = *one.history;
     history.table_ends.clear();
-    // The state of an earlier release lists no topics.
     for (const streams::SourceDefinition& source : one.dataflow.sources) {
-      if (!std::ranges::contains(history.first, source.topic, &TopicOffsets::topic)) history.first.push_back({source.topic});
+      auto first = std::ranges::find(history.first, source.topic, &TopicOffsets::topic);
+      if (first == history.first.end()) first = history.first.insert(first, {source.topic});  // an earlier release lists none
+      *first = after_table_start(*first, source);
     }
   }
   return histories;

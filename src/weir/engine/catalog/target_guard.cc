@@ -1,6 +1,7 @@
 #include "weir/engine/catalog/target_guard.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -15,6 +16,9 @@ namespace weir::engine {
 namespace {
 
 using streams::FormerRows;
+
+constexpr std::string_view kAcceptByLoad =
+    "Use another target, or accept the loss with weir sql load --yes, with a file or -e STATEMENT.";
 
 // Empty unless it is an HTTP sink.
 std::string service_url_of(const DataflowDefinition& sink) {
@@ -39,6 +43,8 @@ TargetGuard::TargetGuard(const Objects& before, const EditRequest& request, Chan
     // A sink without its input has left already.
     if (!old.has_dropped_input() && (leaves(old) || loses_input(old)) && !is_yet_to_arrive(old))
       note_former_sink(before, old, plan.next.file.former_sinks);
+    if (old.has_dropped_input() && request.accepted.contains(old.name))
+      forget_former_sinks(*before.dataflow(old), plan.next.file.former_sinks);
   }
 }
 
@@ -63,7 +69,8 @@ bool TargetGuard::is_yet_to_arrive(const ObjectEntry& sink) const {
 Result<void> TargetGuard::check(ObjectEntry& entry, const ObjectEntry* old, const LossContext& context) {
   const bool is_new = old == nullptr || request_.dropped.contains(entry.name);
   const bool starts_over = plan_.new_dataflows.contains(entry.name);
-  const bool returns = !is_new && !entry.has_dropped_input() && (old->has_dropped_input() || loses_input(*old));
+  // A sink that one request drops and creates again may keep its state.
+  const bool returns = old != nullptr && !entry.has_dropped_input() && (is_new || old->has_dropped_input() || loses_input(*old));
   if (!starts_over && !returns) return {};
   const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, std::nullopt);
   const DataflowDefinition* const running = is_new ? nullptr : before_.dataflow(*old);
@@ -91,7 +98,7 @@ Result<void> TargetGuard::check_arrival(ObjectEntry& entry, const DataflowDefini
         SqlState::kObjectNotInPrerequisiteState,
         fmt::format("sink \"{}\" would overwrite the rows of an earlier sink, and cannot compute all of them again: {}",
                     entry.name, verdict.loss),
-        "Use another target, or accept the loss with weir sql load --yes, with a file or -e STATEMENT."));
+        std::string(kAcceptByLoad)));
   }
   forget_former_sinks(wanted, plan_.next.file.former_sinks);
   return {};
@@ -104,11 +111,12 @@ Result<void> TargetGuard::check_return(const ObjectEntry& entry, const DataflowD
   if (overwrites && !request_.accepts_all && !request_.accepted.contains(entry.name)) {
     const FormerRowsVerdict verdict = judge_former_rows(context, wanted);
     if (verdict.rows == FormerRows::kIrreplaceable && target_may_have_rows(wanted, context.facts)) {
+      const bool is_stopped = before_.entry(entry.name)->has_dropped_input();
       return fail(query_error(
           SqlState::kObjectNotInPrerequisiteState,
           fmt::format("sink \"{}\" would overwrite rows that its new inputs cannot compute again: {}", entry.name, verdict.loss),
-          fmt::format("To accept the loss, add {} to this request, or use weir sql load --yes.",
-                      alter_statement(entry, "ACCEPT"))));
+          is_stopped ? fmt::format("To accept the loss, run {} first.", alter_statement(entry, "ACCEPT"))
+                     : std::string(kAcceptByLoad)));
     }
   }
   forget_former_sinks(wanted, plan_.next.file.former_sinks);

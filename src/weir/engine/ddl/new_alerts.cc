@@ -34,7 +34,7 @@ Result<void> check_alert_losses(const ChangePlan& plan) {
     return fail(query_error(SqlState::kObjectNotInPrerequisiteState,
                             fmt::format("the new query of alert \"{}\" would lose rows, and their waiting firings{}", change.name,
                                         change.loss.empty() ? "" : ": " + change.loss),
-                            fmt::format("To accept the loss, add {} to this request, or use weir sql load --yes.",
+                            fmt::format("To accept the loss, use weir sql load --yes, or send {} in the same query string.",
                                         alter_statement(*plan.next.entry(change.name), "ACCEPT"))));
   }
   return {};
