@@ -160,6 +160,46 @@ class SinkEdits(NodeTest):
         self.node.query(again, view.format(1))
         self.assertRaisesRegex(Failure, "cannot compute", self.node.sql, again)
 
+    def test_the_input_of_a_waiting_sink_is_not_dropped_unnoticed(self):
+        """Fails if a sink freezes while it reports that it runs, or then takes its new input without ACCEPT."""
+        view = "CREATE MATERIALIZED VIEW {} AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
+        self.insert(100)
+        self.node.query(view.format("total"), self.sink("FROM total"))
+        self.eventually(
+            lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}]
+        )
+        self.node.command("topic", "delete-records", "events", "--before", "end")
+        self.insert(7)
+        self.node.query(view.format("recent"), self.sink("FROM recent"))
+        self.assertRaisesRegex(
+            Failure,
+            "until an edit is accepted",
+            self.node.query,
+            "DROP MATERIALIZED VIEW total",
+        )
+        self.node.query("DROP MATERIALIZED VIEW total FORCE")
+        self.eventually(lambda: self.node.objects()["out"]["state"], "stopped")
+        self.assertRaisesRegex(
+            Failure, "cannot compute", self.node.query, self.sink("FROM recent")
+        )
+        self.node.query("ALTER SINK out ACCEPT", "ALTER SINK out RESUME")
+        self.eventually(
+            lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 7}]
+        )
+
+    def test_a_new_sink_keeps_the_rows_from_after_a_backup(self):
+        sink = self.sink("AS SELECT n, count(*) FROM events GROUP BY 1")
+        self.node.query(sink)
+        backup, restored = self.node.work / "backup", self.start_node()
+        self.node.command("backup", "--to", str(backup))
+        self.insert(1)
+        self.eventually(
+            lambda: self.target.items()[-1:], [{"_op": "upsert", "n": 1, "count": 1}]
+        )
+        restored.command("restore", str(backup))
+        restored.query("DROP SINK out FORCE")
+        self.assertRaisesRegex(Failure, "before a recovery", restored.query, sink)
+
     def test_a_table_that_starts_empty_does_not_empty_a_target(self):
         """Fails if the rows count as computable because the topic of the dropped table still has their records."""
         sink = self.sink("AS SELECT n, count(*) FROM events GROUP BY 1")

@@ -87,8 +87,8 @@ class LakeSink final : public SinkConnector {
   }
 
   DefaultEffect default_effect() const override {
-    const bool replaces =
-        write_.is_upsert && options_.if_exists == IfExists::kError && table_->metadata() != nullptr && has_rows();
+    const bool replaces = (write_.is_upsert || is_changelog()) && options_.if_exists == IfExists::kError &&
+                          table_->metadata() != nullptr && has_rows();
     return replaces ? DefaultEffect::kReplacesRows : DefaultEffect::kNone;
   }
   std::string_view existing_rows_choice() const override { return "if_exists = 'append' or 'replace'"; }

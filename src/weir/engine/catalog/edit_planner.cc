@@ -280,8 +280,11 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
   const DataflowDefinition wanted = next_.definitions.for_job(entry.name, std::nullopt);
   // An alert or a sink that only forwards records needs no history, unless it delays them.
   const auto* const alert = std::get_if<alert::Definition>(&before_.dataflow(old)->definition);
+  // A sink that moves to another table would take only a part of its rows along, and its state would be gone.
+  const bool moves_state = old.sql != entry.sql && wanted.connector() != nullptr && !wanted.connector()->is_append_only &&
+                           has_other_location(*before_.dataflow(old), wanted);
   const bool needs_history =
-      wanted.is_view() ||
+      wanted.is_view() || moves_state ||
       (alert != nullptr ? alert->delay_us > 0 || !streams::is_append_only(*wanted.plan())
                         : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
   if (recovered == RecoveredRows::kCount && needs_history && wanted.connector() != nullptr &&

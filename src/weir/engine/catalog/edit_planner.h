@@ -77,6 +77,7 @@ class EditPlanner {
   void restore(Subject& subject, const Reuse& reuse);
   void take_over(Subject& subject, const Reuse& reuse);
   Result<void> rebuild(Subject& subject);
+  void pause_if_input_is_dropped(const ObjectEntry& waiting);
   void start_fresh(ObjectEntry& entry, const ObjectEntry* old);
   uint64_t new_job_for(const ObjectEntry& entry, const ObjectEntry* old);
   std::optional<std::vector<std::string>> not_inlined_by(const ObjectEntry& entry, uint64_t job) const;

@@ -353,7 +353,20 @@ std::optional<std::vector<std::string>> EditPlanner::not_inlined_by(const Object
   return is_too_large_to_inline(next_, entry.name, names) ? std::nullopt : std::optional(std::move(names));
 }
 
+// It would otherwise seem to run, although it gets no more rows.
+void EditPlanner::pause_if_input_is_dropped(const ObjectEntry& waiting) {
+  ObjectEntry* const entry = next_.entry(waiting.name);
+  if (request_.dropped.empty() || entry == nullptr || !entry->frozen || entry->pause) return;
+  for (const std::string& input : inputs_of_running(before_, waiting)) {
+    if (!request_.dropped.contains(input) || !request_.discarded.contains(input)) continue;
+    entry->pause = Pause{.cause = Pause::Cause::kUser,
+                         .reason = fmt::format("paused: \"{}\" was dropped while it waited for ACCEPT", input),
+                         .awaits_choice = true};
+  }
+}
+
 void EditPlanner::finish() {
+  for (const ObjectEntry* const waiting : waiting_outputs(before_)) pause_if_input_is_dropped(*waiting);
   for (const auto& [origin, job] : takeover_jobs_) next_.origins[job] = {origin.first, continued_};
   for (const ObjectEntry* const dropped : implied_drops_) {
     reshaped_.insert(dropped->name);

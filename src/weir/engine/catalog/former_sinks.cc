@@ -40,7 +40,7 @@ std::vector<FormerSink> running_sinks_at(uint32_t target, const LossContext& con
   for (const ObjectEntry& entry : context.before.file.objects) {
     if (entry.kind != sql::ObjectKind::kSink || entry.name == except || context.next.entry(entry.name) == nullptr) continue;
     const DataflowDefinition* const sink = context.before.dataflow(entry);
-    if (sink != nullptr && target_checksum(*sink) == target) note_former_sink(context.before, entry, sinks);
+    if (sink != nullptr && target_checksum(*sink) == target) note_former_sink(context.before, entry, context.facts, sinks);
   }
   return sinks;
 }
@@ -54,13 +54,14 @@ void keep_only_topics(const Names& topics, Histories& histories) {
 
 }  // namespace
 
-void note_former_sink(const Objects& before, const ObjectEntry& old, std::vector<FormerSink>& sinks) {
+void note_former_sink(const Objects& before, const ObjectEntry& old, const InputFacts& facts, std::vector<FormerSink>& sinks) {
   const DataflowDefinition* const sink = before.dataflow(old);
   WEIR_ASSERT(sink != nullptr && old.kind == sql::ObjectKind::kSink, old.name);
   if (!may_replace_rows(*sink)) return;
   if (has_table_as_target(*sink)) forget_former_sinks(*sink, sinks);
   if (sinks.size() >= kFormerSinksMax) sinks.erase(sinks.begin());
-  sinks.push_back({target_checksum(*sink), location_checksum(*sink), histories_of(before, old)});
+  sinks.push_back({target_checksum(*sink), location_checksum(*sink), histories_of(before, old),
+                   sink->connector() != nullptr && facts.dataflow(old.name).predates_lossy_recovery});
 }
 
 void forget_former_sinks(const DataflowDefinition& sink, std::vector<FormerSink>& sinks) {
@@ -86,6 +87,8 @@ FormerRowsVerdict judge_former_rows(const LossContext& context, const DataflowDe
     if (!is_predecessor) keep_only_topics(input_topics_of(context.next.catalog, sink.name), others[i].histories);
     if (std::string loss = find_loss(context, others[i].histories, sink); !loss.empty())
       return {FormerRows::kIrreplaceable, std::move(loss)};
+    if (others[i].predates_lossy_recovery && !others[i].histories.empty() && context.new_dataflows.contains(sink.name))
+      return {FormerRows::kIrreplaceable, "the target may have rows from before a recovery, whose records are lost"};
     if (is_predecessor) verdict.rows = FormerRows::kReplaceable;
   }
   return verdict;

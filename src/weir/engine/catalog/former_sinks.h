@@ -11,7 +11,7 @@
 namespace weir::engine {
 
 // Adds `old`, a valid sink of `before`, unless no later sink could replace its rows.
-void note_former_sink(const Objects& before, const ObjectEntry& old, std::vector<FormerSink>& sinks);
+void note_former_sink(const Objects& before, const ObjectEntry& old, const InputFacts& facts, std::vector<FormerSink>& sinks);
 // Call it once `sink` is responsible for the rows of its target. For a table, note_former_sink() does, because a sink can be
 // created for one that it will not be allowed to write.
 void forget_former_sinks(const DataflowDefinition& sink, std::vector<FormerSink>& sinks);

@@ -41,6 +41,7 @@ struct DataflowFacts {
   bool has_gap = false;                  // one of its topics has lost records, or was replaced
   bool has_read = true;                  // it has a position in a topic
   bool has_rows = true;                  // a view
+  bool predates_lossy_recovery = false;  // it was built before a restore or a forced promotion
   bool may_keep_recovered_rows = false;  // a connector sink that was resumed after a recovery with loss
   bool has_undelivered_rows = false;     // a connector sink whose target does not take them now
   bool has_no_commit = false;            // a connector sink

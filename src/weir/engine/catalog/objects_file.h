@@ -188,6 +188,7 @@ struct FormerSink {
   uint32_t target = 0;                                 // a checksum of the part of the target's name that all its spellings share
   uint32_t location = 0;                               // a checksum of the whole name, which may be secret
   std::map<std::string, StateHistory> histories = {};  // by name: the sink, and the views below it
+  bool predates_lossy_recovery = false;                // so its target may also have rows of records that this cluster lacks
   friend bool operator==(const FormerSink&, const FormerSink&) = default;
 };
 

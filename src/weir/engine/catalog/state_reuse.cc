@@ -219,6 +219,10 @@ Names dependencies_of(const sql::Catalog& catalog, std::string_view name, const 
   return found;
 }
 
+Names inputs_of_running(const Objects& objects, const ObjectEntry& entry) {
+  return dependencies_of(entry.frozen ? catalog_of(entry.recipe) : objects.catalog, entry.name);
+}
+
 Names input_topics_of(const sql::Catalog& catalog, std::string_view name) {
   Names topics;
   for (const std::string& input : dependencies_of(catalog, name)) {

@@ -22,6 +22,8 @@ bool is_too_large_to_inline(const Objects& objects, const std::string& name, con
 streams::ViewLayout layout_of_view(const DataflowDefinition& view);
 // The objects that `name` reads directly or indirectly, other than through `excluded`.
 Names dependencies_of(const sql::Catalog& catalog, std::string_view name, const std::vector<std::string>& excluded = {});
+// The same for the version of a dataflow that runs, whose statement may be an earlier one.
+Names inputs_of_running(const Objects& objects, const ObjectEntry& entry);
 // The topics of the sources and tables among them.
 Names input_topics_of(const sql::Catalog& catalog, std::string_view name);
 

@@ -40,10 +40,9 @@ TargetGuard::TargetGuard(const Objects& before, const EditRequest& request, Chan
     : before_(before), request_(request), plan_(plan) {
   for (const ObjectEntry& old : before.file.objects) {
     if (!request.has_versions() || old.kind != sql::ObjectKind::kSink || before.dataflow(old) == nullptr) continue;
-    // A sink without its input has left already.
-    if (!old.has_dropped_input() && (leaves(old) || loses_input(old)) && !is_yet_to_arrive(old))
-      note_former_sink(before, old, plan.next.file.former_sinks);
-    if (old.has_dropped_input() && request.accepted.contains(old.name))
+    if ((leaves(old) || loses_input(old)) && !lacks_input(old) && !is_yet_to_arrive(old))
+      note_former_sink(before, old, *request.facts, plan.next.file.former_sinks);
+    if (request.accepted.contains(old.name) && lacks_input(old))
       forget_former_sinks(*before.dataflow(old), plan.next.file.former_sinks);
   }
 }
@@ -58,7 +57,19 @@ bool TargetGuard::leaves(const ObjectEntry& old) const {
 
 bool TargetGuard::loses_input(const ObjectEntry& old) const {
   const auto is_dropped = [&](const std::string& input) { return request_.dropped.contains(input); };
-  return !request_.dropped.empty() && std::ranges::any_of(dependencies_of(before_.catalog, old.name), is_dropped);
+  return !request_.dropped.empty() && std::ranges::any_of(inputs_of_running(before_, old), is_dropped);
+}
+
+// Whether an earlier change has dropped an input, so that the sink has left its target already.
+bool TargetGuard::lacks_input(const ObjectEntry& old) const {
+  if (old.has_dropped_input() || !old.frozen) return old.has_dropped_input();
+  const sql::Catalog earlier = catalog_of(old.recipe);
+  const auto is_gone = [&](const std::string& input) {
+    const sql::ObjectPtr was = earlier.find(input);
+    const bool has_rows = was != nullptr && was->plan != nullptr && was->kind != sql::ObjectKind::kView;
+    return has_rows && before_.entry(input) == nullptr && !std::ranges::contains(before_.file.saved, input, &ObjectEntry::name);
+  };
+  return std::ranges::any_of(dependencies_of(earlier, old.name), is_gone);
 }
 
 // Whether a sink has been created for a table, but has not written to it.
@@ -70,8 +81,8 @@ Result<void> TargetGuard::check(ObjectEntry& entry, const ObjectEntry* old, cons
   const bool is_new = old == nullptr || request_.dropped.contains(entry.name);
   const bool starts_over = plan_.new_dataflows.contains(entry.name);
   // A sink that one request drops and creates again may keep its state.
-  const bool returns = old != nullptr && !entry.has_dropped_input() && (is_new || old->has_dropped_input() || loses_input(*old));
-  if (!starts_over && !returns) return {};
+  const bool returns = old != nullptr && !entry.has_dropped_input() && (is_new || lacks_input(*old) || loses_input(*old));
+  if (entry.frozen || (!starts_over && !returns)) return {};
   const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, std::nullopt);
   const DataflowDefinition* const running = is_new ? nullptr : before_.dataflow(*old);
   if (starts_over &&
@@ -111,7 +122,7 @@ Result<void> TargetGuard::check_return(const ObjectEntry& entry, const DataflowD
   if (overwrites && !request_.accepts_all && !request_.accepted.contains(entry.name)) {
     const FormerRowsVerdict verdict = judge_former_rows(context, wanted);
     if (verdict.rows == FormerRows::kIrreplaceable && target_may_have_rows(wanted, context.facts)) {
-      const bool is_stopped = before_.entry(entry.name)->has_dropped_input();
+      const bool is_stopped = lacks_input(*before_.entry(entry.name));
       return fail(query_error(
           SqlState::kObjectNotInPrerequisiteState,
           fmt::format("sink \"{}\" would overwrite rows that its new inputs cannot compute again: {}", entry.name, verdict.loss),

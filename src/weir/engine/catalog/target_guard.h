@@ -26,6 +26,7 @@ class TargetGuard {
  private:
   bool leaves(const ObjectEntry& old) const;
   bool loses_input(const ObjectEntry& old) const;
+  bool lacks_input(const ObjectEntry& old) const;
   bool is_yet_to_arrive(const ObjectEntry& sink) const;
   Result<void> check_arrival(ObjectEntry& entry, const DataflowDefinition& wanted, const LossContext& context);
   Result<void> check_return(const ObjectEntry& entry, const DataflowDefinition& wanted, const LossContext& context);

@@ -128,6 +128,12 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
   return facts;
 }
 
+bool predates_lossy_recovery(const Recoveries& known, const ObjectEntry* entry) {
+  return entry != nullptr && std::ranges::any_of(known, [&](const Recovery& recovery) {
+           return !recovery.is_clean() && entry->history.built_us < recovery.began_at * 1000;
+         });
+}
+
 bool may_keep_recovered_rows(const Recoveries& known, const ObjectEntry* entry) {
   return entry != nullptr && entry->resume && std::ranges::any_of(known, [&](const Recovery& recovery) {
            const int64_t began_us = recovery.began_at * 1000;
@@ -236,6 +242,7 @@ Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deploymen
   const auto dataflow_facts = [context, deployment](const std::string& name) {
     DataflowFacts found = facts_of_dataflow(*deployment, name);
     found.may_keep_recovered_rows = may_keep_recovered_rows(context->connectors.recoveries(), deployment->objects().entry(name));
+    found.predates_lossy_recovery = predates_lossy_recovery(context->connectors.recoveries(), deployment->objects().entry(name));
     return found;
   };
   InputFacts facts{dataflow_facts, stopped_saved_versions(*deployment)};

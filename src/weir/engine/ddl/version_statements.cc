@@ -9,6 +9,7 @@
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/saved_versions.h"
 #include "weir/engine/catalog/state_reuse.h"
+#include "weir/engine/query_error.h"
 #include "weir/sql/parser/lexer.h"
 
 namespace weir::engine {
@@ -89,6 +90,22 @@ Result<void> discard_versions(const Objects& before, const sql::ChangeVersion& d
   return {};
 }
 
+// A sink or an alert that waits for ACCEPT runs its earlier statement, whose inputs the catalog no longer lists as dependencies.
+Result<void> check_no_waiting_reader(const Objects& before, const sql::DropObjects& drop, const EditRequest& request) {
+  for (const ObjectEntry* const waiting : waiting_outputs(before)) {
+    if (waiting->has_dropped_input() || request.dropped.contains(waiting->name)) continue;
+    const Names inputs = inputs_of_running(before, *waiting);
+    for (const std::string& name : drop.names) {
+      if (!request.discarded.contains(name) || !inputs.contains(name)) continue;
+      return fail(
+          query_error(SqlState::kDependentObjectsStillExist,
+                      fmt::format("cannot drop \"{}\", because a sink or an alert reads it until an edit is accepted", name),
+                      "Accept or revert that edit first, or pause the reader with FORCE."));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 const sql::ChangeVersion* find_revert(const std::vector<sql::Prepared>& prepared) {
@@ -146,6 +163,10 @@ Result<void> add_version_statements(const Objects& before, const std::vector<sql
     if (change->action == sql::VersionAction::kAccept) request.accepted.insert(change->name);
     if (change->action == sql::VersionAction::kRebuild) request.rebuilt.insert(change->name);
     if (change->action == sql::VersionAction::kDiscard) WEIR_CHECK(discard_versions(before, *change, request, file));
+  }
+  for (const sql::Prepared& one : prepared) {
+    const auto* const drop = std::get_if<sql::DropObjects>(&one.what);
+    if (drop != nullptr && !one.is_skipped && !drop->is_forced) WEIR_CHECK(check_no_waiting_reader(before, *drop, request));
   }
   return {};
 }
