@@ -13,9 +13,7 @@ UPSERT = "mode = 'upsert'"
 class UpsertTest(LakeTest):
     def expect(self, *rows):
         self.eventually(
-            lambda: sorted((tuple(row.values()) for row in self.rows()), key=repr),
-            sorted(rows, key=repr),
-            ignoring=OSError,
+            lambda: sorted((tuple(row.values()) for row in self.rows()), key=repr), sorted(rows, key=repr), ignoring=OSError
         )
 
     def commit(self, statement):
@@ -31,17 +29,10 @@ class Upsert(UpsertTest):
     def test_types(self):
         """Property: each type works as a key, and survives a compaction. Fails if a value were read back differently."""
         columns = {**types.COLUMNS, **types.LISTS}
-        self.node.sql(
-            f"CREATE TABLE t (id int, {', '.join(f'{name} {column[0]}' for name, column in columns.items())})"
-        )
+        self.node.sql(f"CREATE TABLE t (id int, {', '.join(f'{name} {column[0]}' for name, column in columns.items())})")
         names = ", ".join(["id", *columns])
         self.create_sink(f"AS SELECT {names}, count(*) FROM t GROUP BY {names}", UPSERT)
-        rows = [
-            ", ".join(
-                [str(i), *(types.literal(column[2][i]) for column in columns.values())]
-            )
-            for i in range(4)
-        ]
+        rows = [", ".join([str(i), *(types.literal(column[2][i]) for column in columns.values())]) for i in range(4)]
         for _ in range(2):
             self.commit("INSERT INTO t VALUES " + ", ".join(f"({row})" for row in rows))
         for key in (*range(4, 11), 4):
@@ -50,27 +41,16 @@ class Upsert(UpsertTest):
         found = sorted(self.rows(), key=operator.itemgetter("id"))
         self.assertEqual([row["count"] for row in found], [2] * 5 + [1] * 6)
         for name in columns:
-            self.assertEqual(
-                [row[name] for row in found[:5]],
-                [*types.expected_values(name), None],
-                name,
-            )
+            self.assertEqual([row[name] for row in found[:5]], [*types.expected_values(name), None], name)
 
     def test_partitions(self):
         """Property: a row moves between partitions, also with an equal key of another spelling, and a rejected one is reported.
         Fails if its delete file had the new partition, or keys were compared as text."""
         self.node.sql("CREATE TABLE t (n int, k numeric, at date)")
-        self.create_sink(
-            "AS SELECT DISTINCT ON (k) * FROM t ORDER BY k, n DESC",
-            f"{UPSERT}, partition_by = 'day(at)'",
-        )
-        self.commit(
-            "INSERT INTO t VALUES (1, 1.0, '2026-01-01'), (2, 2, NULL), (3, 3, '2026-01-01')"
-        )
+        self.create_sink("AS SELECT DISTINCT ON (k) * FROM t ORDER BY k, n DESC", f"{UPSERT}, partition_by = 'day(at)'")
+        self.commit("INSERT INTO t VALUES (1, 1.0, '2026-01-01'), (2, 2, NULL), (3, 3, '2026-01-01')")
         self.node.restart()
-        self.commit(
-            "INSERT INTO t VALUES (4, 1.00, NULL), (5, 2, '2026-01-02'), (6, 6, 'infinity')"
-        )
+        self.commit("INSERT INTO t VALUES (4, 1.00, NULL), (5, 2, '2026-01-02'), (6, 6, 'infinity')")
         self.eventually(lambda: sorted(row["n"] for row in self.rows()), [3, 4, 5])
         self.wait_for_status("retrying.*rejected a row.*infinite value")
 
@@ -83,11 +63,7 @@ class Upsert(UpsertTest):
                SELECT window_start, count(*) FROM TUMBLE(visits, at, INTERVAL '1 day') GROUP BY window_start""",
         )
         self.create_sink("FROM days", UPSERT)
-        self.eventually(
-            lambda: [row["window_start"].day for row in self.rows()],
-            [20],
-            ignoring=OSError,
-        )
+        self.eventually(lambda: [row["window_start"].day for row in self.rows()], [20], ignoring=OSError)
 
     def test_a_new_sink_voids_no_history(self):
         """Fails if it replaces the rows of a dropped sink from fewer records, or writes a truncate into its change log."""
@@ -97,23 +73,25 @@ class Upsert(UpsertTest):
         for name, options in sinks.items():
             self.url = f"{base}-{name}"
             self.create_sink(body, options, name)
-            self.eventually(
-                lambda: any(row["k"] == 1 for row in self.rows()), ignoring=OSError
-            )
+            self.eventually(lambda: any(row["k"] == 1 for row in self.rows()), ignoring=OSError)
         self.node.command("topic", "delete-records", "t", "--before", "end")
         for name, options in sinks.items():
             self.url = f"{base}-{name}"
             self.node.sql(f"DROP SINK {name}")
             self.expect_refusal("rows of an earlier sink", body, options, name)
+        self.url = f"{base}-current"
+        self.create_sink(body, f"{UPSERT}, if_exists = 'append'", "current")
+        self.node.sql("INSERT INTO t VALUES (2)")
+        self.expect((1, 1), (2, 1))
+        self.create_sink(body.replace("count(*)", "count(*), max(k)"), UPSERT, "current", replaces=True)
+        self.node.sql("INSERT INTO t VALUES (3)")
+        self.expect((1, 1), (2, 1), (3, 1))
 
     def test_existing_table(self):
         """Property: a new sink makes its table equal to its result, and a change of the mode needs if_exists. Fails if deleted
         keys stayed, or a log of changes were overwritten unasked."""
         self.expect_refusal("have no key", options=UPSERT)
-        self.node.query(
-            "CREATE TABLE t (id int PRIMARY KEY, v int)",
-            "INSERT INTO t VALUES (1, 1), (2, 2)",
-        )
+        self.node.query("CREATE TABLE t (id int PRIMARY KEY, v int)", "INSERT INTO t VALUES (1, 1), (2, 2)")
         self.create_sink("FROM t")
         self.wait_for_rows(2)
         self.expect_refusal("another mode", "FROM t", UPSERT, replaces=True)
@@ -136,20 +114,11 @@ class SmallMemory(UpsertTest):
         self.create_sink("AS SELECT note, count(*) FROM notes GROUP BY 1", UPSERT)
 
         def counts():
-            found = (
-                self.table()
-                .scan(selected_fields=("count",))
-                .to_arrow()["count"]
-                .to_pylist()
-            )
+            found = self.table().scan(selected_fields=("count",)).to_arrow()["count"].to_pylist()
             return len(found), sum(found)
 
         total = 0
         for changed in (keys, keys[::3], keys[::100]):
-            self.node.produce_lines(
-                "events", (json.dumps({"note": key}) for key in changed)
-            )
+            self.node.produce_lines("events", (json.dumps({"note": key}) for key in changed))
             total += len(changed)
-            self.eventually(
-                counts, (len(keys), total), ignoring=OSError, poll_seconds=(0.2, 1)
-            )
+            self.eventually(counts, (len(keys), total), ignoring=OSError, poll_seconds=(0.2, 1))

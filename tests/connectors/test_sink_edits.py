@@ -19,21 +19,14 @@ class SinkEdits(NodeTest):
         return f"CREATE OR REPLACE SINK out {body} WITH (connector = 'http', url = '{self.target.url}/in'{options})"
 
     def insert(self, *numbers):
-        self.node.query(
-            "INSERT INTO events VALUES " + ", ".join(f"({n})" for n in numbers)
-        )
+        self.node.query("INSERT INTO events VALUES " + ", ".join(f"({n})" for n in numbers))
 
     def expect(self, *numbers):
-        self.eventually(
-            lambda: [item["n"] for item in self.target.items()], list(numbers)
-        )
+        self.eventually(lambda: [item["n"] for item in self.target.items()], list(numbers))
 
     def copied(self):
         """A tombstone counts as -1."""
-        return sorted(
-            json.loads(value)["n"] if value else -1
-            for _, value in self.node.sink_records("copy")
-        )
+        return sorted(json.loads(value)["n"] if value else -1 for _, value in self.node.sink_records("copy"))
 
     def move_service(self):
         """Returns the old one, which responds with 404 from now on."""
@@ -58,35 +51,20 @@ class SinkEdits(NodeTest):
         total = "AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
         self.insert(100)
         self.node.query(self.sink(total))
-        self.eventually(
-            lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}]
-        )
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}])
         self.node.command("topic", "delete-records", "events", "--before", "end")
-        self.assertRaisesRegex(
-            Failure, "lacks offsets 0 to 0", self.node.query, "ALTER SINK out REBUILD"
-        )
+        self.assertRaisesRegex(Failure, "lacks offsets 0 to 0", self.node.query, "ALTER SINK out REBUILD")
         self.move_service()
         with self.assertRaisesRegex(Failure, "keep_history"):
             self.node.query(self.sink(total))
         self.node.query(self.sink(total, ", on_change = 'keep_history'"))
         self.insert(7)
         self.eventually(self.target.items, [{"_op": "upsert", "k": True, "n": 107}])
-        second = (
-            self.sink(total)
-            .replace("SINK out", "SINK second")
-            .replace("/in'", "/in?second'")
-        )
-        self.assertRaisesRegex(
-            Failure, "rows of an earlier sink", self.node.query, second
-        )
+        second = self.sink(total).replace("SINK out", "SINK second").replace("/in'", "/in?second'")
+        self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, second)
         self.node.query("DROP SINK out")
-        for statement in (
-            self.sink(total),
-            self.sink(total).replace("127.0.0.1", "localhost"),
-        ):
-            self.assertRaisesRegex(
-                Failure, "rows of an earlier sink", self.node.query, statement
-            )
+        for statement in (self.sink(total), self.sink(total).replace("127.0.0.1", "localhost")):
+            self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, statement)
 
     def test_a_new_sink_does_not_lower_a_total(self):
         """Fails if a sink overwrites the topic of a dropped one from fewer records, or is rejected although it has them all."""
@@ -97,13 +75,9 @@ class SinkEdits(NodeTest):
         self.node.query("DROP SINK a", total.format("b"), "DROP SINK b")
         self.node.command("topic", "delete-records", "events", "--before", "end")
         self.insert(7)
-        self.assertRaisesRegex(
-            Failure, "lacks offsets 0 to 0", self.node.query, total.format("c")
-        )
+        self.assertRaisesRegex(Failure, "lacks offsets 0 to 0", self.node.query, total.format("c"))
         self.node.query("DROP TABLE events", "CREATE TABLE public.events (n int)")
-        self.assertRaisesRegex(
-            Failure, "rows of an earlier sink", self.node.query, total.format("c")
-        )
+        self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, total.format("c"))
         self.node.command("topic", "delete", "copy")
         self.node.query(total.format("c"))
 
@@ -117,19 +91,10 @@ class SinkEdits(NodeTest):
         self.node.query(drop, view, resume)
         self.node.command("topic", "delete-records", "events", "--before", "end")
         edited = view.replace("n > 0", "n > 1")
-        self.assertRaisesRegex(
-            Failure,
-            "cannot compute again",
-            self.node.sql,
-            f"{drop}; {edited}; {resume}",
-        )
+        self.assertRaisesRegex(Failure, "cannot compute again", self.node.sql, f"{drop}; {edited}; {resume}")
         self.node.query(drop, view)
         self.insert(7)
-        for statement in (
-            resume,
-            "CREATE OR REPLACE SINK copy FROM total",
-            "DROP SINK copy; CREATE SINK copy FROM total",
-        ):
+        for statement in (resume, "CREATE OR REPLACE SINK copy FROM total", "DROP SINK copy; CREATE SINK copy FROM total"):
             self.assertRaisesRegex(Failure, "cannot compute", self.node.sql, statement)
         self.assertNotIn(7, self.copied())
         self.node.query("ALTER SINK copy ACCEPT", resume)
@@ -137,15 +102,11 @@ class SinkEdits(NodeTest):
 
     def test_a_stopped_sink_resumes_from_its_own_state(self):
         self.insert(100)
-        self.node.query(
-            "CREATE SINK copy AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
-        )
+        self.node.query("CREATE SINK copy AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1")
         self.eventually(self.copied, [100])
         self.node.command("topic", "delete-records", "events", "--before", "end")
         self.node.query(
-            "DROP TABLE events FORCE",
-            "CREATE TABLE events (n int) WITH (topic = 'events')",
-            "ALTER SINK copy RESUME",
+            "DROP TABLE events FORCE", "CREATE TABLE events (n int) WITH (topic = 'events')", "ALTER SINK copy RESUME"
         )
         self.insert(7)
         self.eventually(self.copied, [100, 107])
@@ -165,27 +126,18 @@ class SinkEdits(NodeTest):
         view = "CREATE MATERIALIZED VIEW {} AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
         self.insert(100)
         self.node.query(view.format("total"), self.sink("FROM total"))
-        self.eventually(
-            lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}]
-        )
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}])
         self.node.command("topic", "delete-records", "events", "--before", "end")
         self.insert(7)
         self.node.query(view.format("recent"), self.sink("FROM recent"))
-        self.assertRaisesRegex(
-            Failure,
-            "until an edit is accepted",
-            self.node.query,
-            "DROP MATERIALIZED VIEW total",
-        )
+        self.assertRaisesRegex(Failure, "until an edit is accepted", self.node.query, "DROP MATERIALIZED VIEW total")
         self.node.query("DROP MATERIALIZED VIEW total FORCE")
         self.eventually(lambda: self.node.objects()["out"]["state"], "stopped")
-        self.assertRaisesRegex(
-            Failure, "cannot compute", self.node.query, self.sink("FROM recent")
-        )
+        self.assertRaisesRegex(Failure, "cannot compute", self.node.query, self.sink("FROM recent"))
+        self.node.query(view.format("total"))
+        self.assertRaisesRegex(Failure, "cannot compute", self.node.query, self.sink("FROM total"))
         self.node.query("ALTER SINK out ACCEPT", "ALTER SINK out RESUME")
-        self.eventually(
-            lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 7}]
-        )
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 7}])
 
     def test_a_new_sink_keeps_the_rows_from_after_a_backup(self):
         sink = self.sink("AS SELECT n, count(*) FROM events GROUP BY 1")
@@ -193,10 +145,12 @@ class SinkEdits(NodeTest):
         backup, restored = self.node.work / "backup", self.start_node()
         self.node.command("backup", "--to", str(backup))
         self.insert(1)
-        self.eventually(
-            lambda: self.target.items()[-1:], [{"_op": "upsert", "n": 1, "count": 1}]
-        )
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "n": 1, "count": 1}])
         restored.command("restore", str(backup))
+        (change,) = restored.request("/sql", sink.replace("count(*)", "count(*), max(n)"))["changes"]
+        self.assertEqual(change["action"], "waiting")
+        restored.query(sink, sink.replace("/in'", "/elsewhere'"))
+        self.assertRaisesRegex(Failure, "before a recovery", restored.query, sink)
         restored.query("DROP SINK out FORCE")
         self.assertRaisesRegex(Failure, "before a recovery", restored.query, sink)
 
@@ -205,39 +159,25 @@ class SinkEdits(NodeTest):
         sink = self.sink("AS SELECT n, count(*) FROM events GROUP BY 1")
         self.insert(1)
         self.node.query(sink)
-        self.eventually(
-            lambda: self.target.items()[-1:], [{"_op": "upsert", "n": 1, "count": 1}]
-        )
-        for table in (
-            "CREATE TABLE events (n int, note text)",
-            "CREATE TABLE public.events (n int)",
-        ):
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "n": 1, "count": 1}])
+        for table in ("CREATE TABLE events (n int, note text)", "CREATE TABLE public.events (n int)"):
             self.node.query("DROP TABLE events CASCADE", table)
             self.assertEqual(self.node.query("SELECT count(*) FROM events"), ["0"])
-            self.assertRaisesRegex(
-                Failure, "rows of an earlier sink", self.node.query, sink
-            )
+            self.assertRaisesRegex(Failure, "rows of an earlier sink", self.node.query, sink)
 
     def test_two_sinks_do_not_void_each_other(self):
         first = self.sink("AS SELECT n, count(*) FROM events WHERE n = 1 GROUP BY 1")
         second = first.replace("SINK out", "SINK second").replace("n = 1", "n = 2")
-        self.assertRaisesRegex(
-            Failure, "another sink at its URL", self.node.sql, f"{first}; {second}"
-        )
+        self.assertRaisesRegex(Failure, "another sink at its URL", self.node.sql, f"{first}; {second}")
         self.node.query(first)
-        self.assertRaisesRegex(
-            Failure, "another sink at its URL", self.node.sql, second
-        )
+        self.assertRaisesRegex(Failure, "another sink at its URL", self.node.sql, second)
         self.node.query(second.replace("/in'", "/in?part=2'"), "ALTER SINK out REBUILD")
 
     def test_a_restore_keeps_what_dropped_sinks_have_read(self):
         """Fails if the renumbered offsets hide a loss, or a restore of all records counts as one."""
         self.node.query("CREATE TABLE whole (n int)", "INSERT INTO whole VALUES (1)")
         self.insert(100)
-        lossy, whole = (
-            f"CREATE SINK of_{t} AS SELECT n, count(*) FROM {t} GROUP BY 1"
-            for t in ("events", "whole")
-        )
+        lossy, whole = (f"CREATE SINK of_{t} AS SELECT n, count(*) FROM {t} GROUP BY 1" for t in ("events", "whole"))
         self.node.query(lossy, whole)
         for sink in ("of_events", "of_whole"):
             self.eventually(lambda sink=sink: len(self.node.sink_records(sink)), 1)
@@ -252,22 +192,13 @@ class SinkEdits(NodeTest):
 
     def test_a_new_sink_finds_the_history_in_a_view(self):
         self.insert(100)
-        self.node.query(
-            "CREATE MATERIALIZED VIEW total AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1"
-        )
+        self.node.query("CREATE MATERIALIZED VIEW total AS SELECT n > 0 AS k, sum(n) AS n FROM events GROUP BY 1")
         self.node.query(self.sink("FROM total"))
-        self.eventually(
-            lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}]
-        )
+        self.eventually(lambda: self.target.items()[-1:], [{"_op": "upsert", "k": True, "n": 100}])
         self.node.command("topic", "delete-records", "events", "--before", "end")
         self.node.query("DROP SINK out", self.sink("FROM total"), "DROP SINK out")
         self.node.query("ALTER MATERIALIZED VIEW total REBUILD")
-        self.assertRaisesRegex(
-            Failure,
-            "has not read the older records",
-            self.node.query,
-            self.sink("FROM total"),
-        )
+        self.assertRaisesRegex(Failure, "has not read the older records", self.node.query, self.sink("FROM total"))
 
     def test_an_edited_query_applies_to_new_records(self):
         self.insert(1, 2)
@@ -285,11 +216,7 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink())
         self.expect(1)
         wider = self.sink("AS SELECT n, 'a' AS label FROM events")
-        for sql in (
-            wider,
-            "ALTER TABLE events ALTER n TYPE int USING n + 1",
-            "ALTER TABLE events ADD PRIMARY KEY (n)",
-        ):
+        for sql in (wider, "ALTER TABLE events ALTER n TYPE int USING n + 1", "ALTER TABLE events ADD PRIMARY KEY (n)"):
             with self.assertRaisesRegex(Failure, REPEATS):
                 self.node.query(sql)
         self.insert(2)
@@ -298,9 +225,7 @@ class SinkEdits(NodeTest):
         self.expect(1, 2, 1, 2)
 
     def test_no_edit_of_a_view_repeats_rows(self):
-        view = (
-            "CREATE OR REPLACE MATERIALIZED VIEW shown {} AS SELECT {} AS n FROM events"
-        )
+        view = "CREATE OR REPLACE MATERIALIZED VIEW shown {} AS SELECT {} AS n FROM events"
         self.insert(1)
         self.node.query(view.format("", "n"), self.sink("FROM shown"))
         self.expect(1)
@@ -323,13 +248,9 @@ class SinkEdits(NodeTest):
         self.target.respond = lambda _: (503, {})
         self.node.query(self.sink())
         self.insert(1)
-        self.eventually(
-            lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"]
-        )
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
         self.node.command("topic", "delete-records", "events", "--before", "end")
-        self.assertRaisesRegex(
-            Failure, "cannot compute all", self.node.query, "ALTER SINK out REBUILD"
-        )
+        self.assertRaisesRegex(Failure, "cannot compute all", self.node.query, "ALTER SINK out REBUILD")
         self.target.respond = lambda _: None
         self.expect(1)
 
@@ -354,47 +275,25 @@ class SinkEdits(NodeTest):
         self.node.command("sql", "load", file)
         self.node.query(self.sink())
         self.insert(1)
-        self.eventually(
-            lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"]
-        )
-        self.eventually(
-            lambda: self.node.query("SELECT attempts > 0 FROM weir.deliveries"), ["t"]
-        )
-        replacements = (
-            f"DROP SINK out; {self.sink()}",
-            "CREATE OR REPLACE SINK out FROM events",
-        )
-        for sql in (
-            "DROP SINK out",
-            "DROP ALERT seen",
-            "DROP TABLE events CASCADE",
-            *replacements,
-        ):
-            with self.assertRaisesRegex(
-                Failure, "has yet to accept|may not have delivered"
-            ):
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
+        self.eventually(lambda: self.node.query("SELECT attempts > 0 FROM weir.deliveries"), ["t"])
+        replacements = (f"DROP SINK out; {self.sink()}", "CREATE OR REPLACE SINK out FROM events")
+        for sql in ("DROP SINK out", "DROP ALERT seen", "DROP TABLE events CASCADE", *replacements):
+            with self.assertRaisesRegex(Failure, "has yet to accept|may not have delivered"):
                 self.node.query(sql)
         file.write_text("CREATE ALERT seen AS SELECT n FROM events")
         self.node.command("sql", "load", file)
         file.write_text("CREATE VIEW one AS SELECT 1")
         with self.assertRaisesRegex(Failure, "has yet to accept"):
             self.node.command("sql", "load", file)
-        self.node.query(
-            "DROP SINK out FORCE", "DROP ALERT seen FORCE", "DROP TABLE events"
-        )
+        self.node.query("DROP SINK out FORCE", "DROP ALERT seen FORCE", "DROP TABLE events")
 
     def test_a_drop_discards_no_failed_message(self):
         self.target.respond = lambda _: (410, {})
-        self.node.query(
-            f"CREATE ALERT seen AS SELECT n FROM events NOTIFY WEBHOOK (url => '{self.target.url}')"
-        )
+        self.node.query(f"CREATE ALERT seen AS SELECT n FROM events NOTIFY WEBHOOK (url => '{self.target.url}')")
         self.insert(1)
-        self.eventually(
-            lambda: self.node.query("SELECT state FROM weir.deliveries"), ["failed"]
-        )
-        self.assertRaisesRegex(
-            Failure, "has yet to accept", self.node.query, "DROP ALERT seen"
-        )
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.deliveries"), ["failed"])
+        self.assertRaisesRegex(Failure, "has yet to accept", self.node.query, "DROP ALERT seen")
         self.node.query("ALTER ALERT seen WITHDRAW")
         self.eventually(lambda: self.node.psql("DROP ALERT seen").returncode, 0)
 
@@ -402,9 +301,7 @@ class SinkEdits(NodeTest):
         self.target.respond = lambda _: (503, {})
         self.node.query("ALTER TABLE events ADD m int", self.sink())
         self.insert(1)
-        self.eventually(
-            lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"]
-        )
+        self.eventually(lambda: self.node.query("SELECT state FROM weir.connectors"), ["retrying"])
         with self.assertRaisesRegex(Failure, "has yet to accept"):
             self.node.query("ALTER TABLE events DROP m CASCADE")
 
@@ -413,9 +310,7 @@ class SinkEdits(NodeTest):
         self.node.query(self.sink())
         for first in ("SELECT 1", "ALTER SINK out PAUSE"):
             with self.assertRaisesRegex(Failure, "may not have delivered"):
-                self.node.query(
-                    first, "INSERT INTO events VALUES (1)", "DROP TABLE events CASCADE"
-                )
+                self.node.query(first, "INSERT INTO events VALUES (1)", "DROP TABLE events CASCADE")
         self.target.respond = lambda _: None
         self.node.query("ALTER SINK out RESUME", "DROP TABLE events CASCADE")
         self.assertEqual(self.target.items(), [{"n": 1}] * 2)
@@ -436,9 +331,7 @@ class SinkEdits(NodeTest):
     def test_another_topic_waits_for_unread_rows(self):
         """Fails if a sink is rebuilt on the new topic before it has delivered the rows of the old one."""
         replace = "CREATE OR REPLACE TABLE events (n int) WITH (topic = 'other')"
-        self.node.query(
-            self.sink(options=", commit_interval = '1 hour'"), "ALTER SINK out PAUSE"
-        )
+        self.node.query(self.sink(options=", commit_interval = '1 hour'"), "ALTER SINK out PAUSE")
         self.insert(1, 2)
         with self.assertRaisesRegex(Failure, '"out" may not have delivered'):
             self.node.query(replace)
@@ -447,15 +340,8 @@ class SinkEdits(NodeTest):
 
     def test_a_new_sink_gets_no_deleted_row(self):
         """Fails if the backfill of a table that takes several epochs passes on rows that were deleted before the sink existed."""
-        self.node.query(
-            "CREATE TABLE people (n int PRIMARY KEY, pad text) WITH (partitions = 1)"
-        )
-        self.node.query(
-            "INSERT INTO people SELECT g, repeat('x', 200) FROM generate_series(1, 300000) g"
-        )
+        self.node.query("CREATE TABLE people (n int PRIMARY KEY, pad text) WITH (partitions = 1)")
+        self.node.query("INSERT INTO people SELECT g, repeat('x', 200) FROM generate_series(1, 300000) g")
         self.node.query("DELETE FROM people WHERE n > 1")
-        self.node.query(
-            "CREATE SINK copy AS SELECT n FROM people",
-            "INSERT INTO people VALUES (0, '')",
-        )
+        self.node.query("CREATE SINK copy AS SELECT n FROM people", "INSERT INTO people VALUES (0, '')")
         self.eventually(self.copied, [0, 1])

@@ -13,9 +13,7 @@ class AlertEditsTest(AlertTest):
     def setUp(self):
         super().setUp()
         self.node.create_topic("readings")
-        self.node.sql(
-            "CREATE SOURCE readings (room text, sensor text, n int) WITH (topic = 'readings')"
-        )
+        self.node.sql("CREATE SOURCE readings (room text, sensor text, n int) WITH (topic = 'readings')")
 
     def statement(self, query, options="on_resolve = 'withdraw'"):
         return f"CREATE OR REPLACE ALERT hot WITH ({options}) AS {query} NOTIFY webhook(url => '{self.receiver.url}/')"
@@ -25,9 +23,7 @@ class AlertEditsTest(AlertTest):
         return change["action"], change["loses_records"]
 
     def report(self, sensor, n=1):
-        self.node.produce_lines(
-            "readings", [json.dumps({"room": "lab", "sensor": sensor, "n": n})]
-        )
+        self.node.produce_lines("readings", [json.dumps({"room": "lab", "sensor": sensor, "n": n})])
 
     def await_states(self, **states):
         self.eventually(self.states, sorted(states.items()))
@@ -42,33 +38,20 @@ class AlertEditsTest(AlertTest):
         self.report("a")
         self.await_states(a="waiting")
         self.report("b")
-        self.assertEqual(
-            self.edit(f"{BY_ROOM} DELAY '2 days' COOLDOWN '7 days'"),
-            ("continued", False),
-        )
+        self.assertEqual(self.edit(f"{BY_ROOM} DELAY '2 days' COOLDOWN '7 days'"), ("continued", False))
         sooner = f"{BY_ROOM} DELAY '1 second' COOLDOWN '7 days'"
-        self.assertRaisesRegex(
-            Failure,
-            "may send",
-            self.node.request,
-            "/sql?strict=true",
-            self.statement(sooner),
-        )
+        self.assertRaisesRegex(Failure, "may send", self.node.request, "/sql?strict=true", self.statement(sooner))
         self.edit(sooner)
         self.await_states(a="pending", b="waiting")
         self.report("b", -1)
         self.report("c")
         self.await_states(a="pending", b="cancelled", c="waiting")
         self.delete_records()
-        self.assertEqual(
-            self.edit(f"{BY_ROOM} COOLDOWN '1 second'"), ("continued", False)
-        )
+        self.assertEqual(self.edit(f"{BY_ROOM} COOLDOWN '1 second'"), ("continued", False))
         self.node.restart()
         self.receiver.status = 202
         self.await_states(a="sent", b="cancelled", c="sent")
-        self.assertCountEqual(
-            [body["row"]["sensor"] for body in self.receiver.bodies()], "ac"
-        )
+        self.assertCountEqual([body["row"]["sensor"] for body in self.receiver.bodies()], "ac")
 
     def test_adding_notify_existing_keeps_new_rows(self):
         """Fails if the option takes the time of the edit for that of the creation."""
@@ -87,16 +70,10 @@ class AlertEditsTest(AlertTest):
         self.await_states(a="waiting")
         self.delete_records()
         filtered = EVENTS.replace("readings", "readings WHERE n > 0")
-        self.assertEqual(
-            self.edit(f"{filtered} DELAY '1 day'", kind), ("waiting", True)
-        )
-        self.assertEqual(
-            self.edit(f"{EVENTS} DELAY '1 second'", kind), ("continued", False)
-        )
+        self.assertEqual(self.edit(f"{filtered} DELAY '1 day'", kind), ("waiting", True))
+        self.assertEqual(self.edit(f"{EVENTS} DELAY '1 second'", kind), ("continued", False))
         self.await_states(a="sent")
-        self.assertEqual(
-            self.edit(f"{filtered} DELAY '1 day'", kind), ("waiting", True)
-        )
+        self.assertEqual(self.edit(f"{filtered} DELAY '1 day'", kind), ("waiting", True))
         self.node.sql("ALTER ALERT hot ACCEPT")
         self.report("b", -1)
         self.report("c")
@@ -108,12 +85,8 @@ class AlertEditsTest(AlertTest):
         self.report("a")
         self.await_states(a="waiting")
         self.delete_records()
-        filtered = self.statement(
-            EVENTS.replace("readings", "readings WHERE n > 0") + " DELAY '1 day'", kind
-        )
-        self.assertRaisesRegex(
-            Failure, "ALTER ALERT hot ACCEPT", self.node.sql, filtered
-        )
+        filtered = self.statement(EVENTS.replace("readings", "readings WHERE n > 0") + " DELAY '1 day'", kind)
+        self.assertRaisesRegex(Failure, "ALTER ALERT hot ACCEPT", self.node.sql, filtered)
         self.await_states(a="waiting")
         self.node.sql(f"{filtered}; ALTER ALERT hot ACCEPT")
         self.report("b")

@@ -287,9 +287,14 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
       wanted.is_view() || moves_state ||
       (alert != nullptr ? alert->delay_us > 0 || !streams::is_append_only(*wanted.plan())
                         : effect_of(*before_.dataflow(old), &wanted) == ObjectChange::Effect::kOverwritesRows);
-  if (recovered == RecoveredRows::kCount && needs_history && wanted.connector() != nullptr &&
-      request_.facts->dataflow(old.name).may_keep_recovered_rows)
-    return "its target may have rows from before a recovery, whose records are lost";
+  if (recovered == RecoveredRows::kCount && needs_history && wanted.connector() != nullptr) {
+    const DataflowFacts sink = request_.facts->dataflow(old.name);
+    // A restored sink may be pointed at another target before it resumes.
+    if (sink.may_keep_recovered_rows || (sink.predates_lossy_recovery && !has_other_location(*before_.dataflow(old), wanted)))
+      return "its target may have rows from before a recovery, whose records are lost";
+    if (old.former_rows == streams::FormerRows::kIrreplaceable && !sink.has_no_commit)
+      return "its target may have rows of an earlier sink, whose records are lost";
+  }
   // A rebuilt sink must compute those rows again. One that a load has dropped does not report whether it has any.
   const bool has_undelivered_rows = request_.facts->dataflow(old.name).has_undelivered_rows;
   const bool is_saved_sink = before_.dataflow(old)->connector() != nullptr && before_.entry(old.name) != &old;

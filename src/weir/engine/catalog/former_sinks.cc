@@ -69,6 +69,15 @@ void forget_former_sinks(const DataflowDefinition& sink, std::vector<FormerSink>
   std::erase_if(sinks, [location = location_checksum(sink)](const FormerSink& one) { return one.location == location; });
 }
 
+bool is_former_sink(const Objects& objects, const ObjectEntry& sink) {
+  const DataflowDefinition* const dataflow = objects.dataflow(sink);
+  return dataflow != nullptr && std::ranges::any_of(objects.file.former_sinks, [&](const FormerSink& one) {
+           const auto noted = one.histories.find(sink.name);
+           return noted != one.histories.end() && noted->second.built_us == sink.history.built_us &&
+                  one.location == location_checksum(*dataflow);
+         });
+}
+
 bool has_same_location(const DataflowDefinition& one, const DataflowDefinition& other) {
   return location_checksum(one) == location_checksum(other);
 }
@@ -87,7 +96,11 @@ FormerRowsVerdict judge_former_rows(const LossContext& context, const DataflowDe
     if (!is_predecessor) keep_only_topics(input_topics_of(context.next.catalog, sink.name), others[i].histories);
     if (std::string loss = find_loss(context, others[i].histories, sink); !loss.empty())
       return {FormerRows::kIrreplaceable, std::move(loss)};
-    if (others[i].predates_lossy_recovery && !others[i].histories.empty() && context.new_dataflows.contains(sink.name))
+    // The sink that this change moves away has not written to its new target.
+    const bool is_itself =
+        context.before.entry(sink.name) != nullptr && others[i].histories.contains(sink.name) && !is_predecessor;
+    if (others[i].predates_lossy_recovery && !others[i].histories.empty() && !is_itself &&
+        context.new_dataflows.contains(sink.name))
       return {FormerRows::kIrreplaceable, "the target may have rows from before a recovery, whose records are lost"};
     if (is_predecessor) verdict.rows = FormerRows::kReplaceable;
   }

@@ -15,6 +15,8 @@ void note_former_sink(const Objects& before, const ObjectEntry& old, const Input
 // Call it once `sink` is responsible for the rows of its target. For a table, note_former_sink() does, because a sink can be
 // created for one that it will not be allowed to write.
 void forget_former_sinks(const DataflowDefinition& sink, std::vector<FormerSink>& sinks);
+// Whether the current state of a valid sink has been noted.
+bool is_former_sink(const Objects& objects, const ObjectEntry& sink);
 // Unlike has_same_target(), another spelling counts as another location.
 bool has_same_location(const DataflowDefinition& one, const DataflowDefinition& other);
 

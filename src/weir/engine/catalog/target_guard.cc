@@ -62,14 +62,7 @@ bool TargetGuard::loses_input(const ObjectEntry& old) const {
 
 // Whether an earlier change has dropped an input, so that the sink has left its target already.
 bool TargetGuard::lacks_input(const ObjectEntry& old) const {
-  if (old.has_dropped_input() || !old.frozen) return old.has_dropped_input();
-  const sql::Catalog earlier = catalog_of(old.recipe);
-  const auto is_gone = [&](const std::string& input) {
-    const sql::ObjectPtr was = earlier.find(input);
-    const bool has_rows = was != nullptr && was->plan != nullptr && was->kind != sql::ObjectKind::kView;
-    return has_rows && before_.entry(input) == nullptr && !std::ranges::contains(before_.file.saved, input, &ObjectEntry::name);
-  };
-  return std::ranges::any_of(dependencies_of(earlier, old.name), is_gone);
+  return old.has_dropped_input() || (old.frozen && is_former_sink(before_, old));
 }
 
 // Whether a sink has been created for a table, but has not written to it.
@@ -88,9 +81,15 @@ Result<void> TargetGuard::check(ObjectEntry& entry, const ObjectEntry* old, cons
   if (starts_over &&
       (running == nullptr || service_url_of(*running) != service_url_of(wanted) || !begins_with_truncate(*running)))
     WEIR_CHECK(claim_url(wanted));
-  const bool arrives = is_new || (is_yet_to_arrive(*old) && !request_.rebuilt.contains(entry.name)) ||
-                       (running != nullptr && !may_have_same_target(*running, wanted));
-  if (starts_over && arrives) return check_arrival(entry, wanted, context);
+  const bool is_first = is_new || (is_yet_to_arrive(*old) && !request_.rebuilt.contains(entry.name));
+  const bool moves = running != nullptr && !has_same_location(*running, wanted);
+  if (starts_over && (is_first || moves)) {
+    WEIR_CHECK(check_arrival(entry, wanted, context));
+    // Its own rows are no unknown ones.
+    if (!is_first && entry.former_rows == FormerRows::kUnknown && may_have_same_target(*running, wanted))
+      entry.former_rows = FormerRows::kReplaceable;
+    return {};
+  }
   return returns ? check_return(entry, wanted, context) : Result<void>();
 }
 
