@@ -128,17 +128,12 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
   return facts;
 }
 
-bool predates_lossy_recovery(const Recoveries& known, const ObjectEntry* entry) {
-  return entry != nullptr && std::ranges::any_of(known, [&](const Recovery& recovery) {
-           return !recovery.is_clean() && entry->history.built_us < recovery.began_at * 1000;
-         });
-}
-
-bool may_keep_recovered_rows(const Recoveries& known, const ObjectEntry* entry) {
-  return entry != nullptr && entry->resume && std::ranges::any_of(known, [&](const Recovery& recovery) {
-           const int64_t began_us = recovery.began_at * 1000;
-           return !recovery.is_clean() && entry->history.built_us < began_us && began_us <= entry->resume->id;
-         });
+// Whether a recovery with loss began after the dataflow was built, and no later than `until_us`.
+bool has_lossy_recovery(const Recoveries& known, const ObjectEntry& entry, int64_t until_us) {
+  return std::ranges::any_of(known, [&](const Recovery& recovery) {
+    const int64_t began_us = recovery.began_at * 1000;
+    return !recovery.is_clean() && entry.history.built_us < began_us && began_us <= until_us;
+  });
 }
 
 std::map<uint64_t, SavedPositions> stopped_saved_versions(const DeploymentStatus& deployment) {
@@ -241,8 +236,11 @@ Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deploymen
                                    const Names* defined, EditRequest edit, const Request* request) {
   const auto dataflow_facts = [context, deployment](const std::string& name) {
     DataflowFacts found = facts_of_dataflow(*deployment, name);
-    found.may_keep_recovered_rows = may_keep_recovered_rows(context->connectors.recoveries(), deployment->objects().entry(name));
-    found.predates_lossy_recovery = predates_lossy_recovery(context->connectors.recoveries(), deployment->objects().entry(name));
+    const ObjectEntry* const entry = deployment->objects().entry(name);
+    if (entry == nullptr) return found;
+    const Recoveries& known = context->connectors.recoveries();
+    found.predates_lossy_recovery = has_lossy_recovery(known, *entry, INT64_MAX);
+    found.may_keep_recovered_rows = entry->resume && has_lossy_recovery(known, *entry, entry->resume->id);
     return found;
   };
   InputFacts facts{dataflow_facts, stopped_saved_versions(*deployment)};

@@ -13,6 +13,7 @@
 #include <utility>
 #include <variant>
 
+#include "weir/base/is_instance.h"
 #include "weir/base/reader.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/strong_id.h"
@@ -26,11 +27,6 @@ template <typename T>
 struct SentFields {};
 
 namespace codec_detail {
-
-template <typename T, template <typename...> class Template>
-inline constexpr bool kIsInstance = false;
-template <template <typename...> class Template, typename... Args>
-inline constexpr bool kIsInstance<Template<Args...>, Template> = true;
 
 template <typename T>
 concept Container = requires(T& items) { items.insert(items.end(), *items.begin()); };

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "weir/base/is_instance.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/expression/expression_form.h"
 #include "weir/streams/row_pattern.h"
@@ -20,11 +21,6 @@ inline constexpr int64_t kVersion = 1;
 
 template <typename T, typename Wanted>
 concept Is = std::same_as<std::remove_const_t<T>, Wanted>;
-
-template <typename T, template <typename...> class Template>
-inline constexpr bool kIsInstance = false;
-template <template <typename...> class Template, typename... Arguments>
-inline constexpr bool kIsInstance<Template<Arguments...>, Template> = true;
 
 template <typename... Names>
 constexpr auto names(Names... all) {
