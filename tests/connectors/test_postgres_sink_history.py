@@ -39,3 +39,19 @@ class FormerRows(PostgresSinkTest):
         self.wait_for_rows("s", ["1|1", "2|1"])
         second.query(create + self.options("existing_rows = 'delete'"))
         self.wait_for_rows("s", ["3|1"])
+
+    def test_a_continued_table_keeps_its_older_rows(self):
+        """Fails if a sink forgets the rows that it has found in its table, and deletes them once it gets a key."""
+        node = self.start_node()
+        create = "CREATE OR REPLACE SINK s AS SELECT {} FROM t " + self.options()
+        keyed = create.format("DISTINCT ON (id) id, -id AS negated")
+        node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", create.format("id"))
+        self.wait_for_rows("s", ["1"])
+        node.command("topic", "delete-records", "t", "--before", "end")
+        node.query(create.format("id, -id AS negated"), "INSERT INTO t VALUES (2)")
+        self.wait_for_rows("s", ["1", "2"], "id")
+        (change,) = node.request("/sql", keyed)["changes"]
+        self.assertEqual(change["action"], "waiting")
+        node.query("DROP SINK s")
+        self.assertIn("rows of an earlier sink", node.psql(keyed).stderr)
+        self.wait_for_rows("s", ["1", "2"], "id")

@@ -54,6 +54,10 @@ void keep_only_topics(const Names& topics, Histories& histories) {
 
 }  // namespace
 
+bool may_have_older_rows(const ObjectEntry& sink, const InputFacts& facts) {
+  return sink.former_rows == streams::FormerRows::kIrreplaceable || facts.dataflow(sink.name).predates_lossy_recovery;
+}
+
 void note_former_sink(const Objects& before, const ObjectEntry& old, const InputFacts& facts, std::vector<FormerSink>& sinks) {
   const DataflowDefinition* const sink = before.dataflow(old);
   WEIR_ASSERT(sink != nullptr && old.kind == sql::ObjectKind::kSink, old.name);
@@ -61,7 +65,7 @@ void note_former_sink(const Objects& before, const ObjectEntry& old, const Input
   if (has_table_as_target(*sink)) forget_former_sinks(*sink, sinks);
   if (sinks.size() >= kFormerSinksMax) sinks.erase(sinks.begin());
   sinks.push_back({target_checksum(*sink), location_checksum(*sink), histories_of(before, old),
-                   sink->connector() != nullptr && facts.dataflow(old.name).predates_lossy_recovery});
+                   sink->connector() != nullptr && may_have_older_rows(old, facts)});
 }
 
 void forget_former_sinks(const DataflowDefinition& sink, std::vector<FormerSink>& sinks) {
@@ -99,9 +103,9 @@ FormerRowsVerdict judge_former_rows(const LossContext& context, const DataflowDe
     // The sink that this change moves away has not written to its new target.
     const bool is_itself =
         context.before.entry(sink.name) != nullptr && others[i].histories.contains(sink.name) && !is_predecessor;
-    if (others[i].predates_lossy_recovery && !others[i].histories.empty() && !is_itself &&
-        context.new_dataflows.contains(sink.name))
-      return {FormerRows::kIrreplaceable, "the target may have rows from before a recovery, whose records are lost"};
+    if (others[i].has_older_rows && !others[i].histories.empty() && !is_itself && context.new_dataflows.contains(sink.name))
+      return {FormerRows::kIrreplaceable,
+              "the target may have rows from before a recovery or from an earlier sink, whose records are lost"};
     if (is_predecessor) verdict.rows = FormerRows::kReplaceable;
   }
   return verdict;

@@ -10,6 +10,8 @@
 
 namespace weir::engine {
 
+// See FormerSink::has_older_rows. `sink` has a connector.
+bool may_have_older_rows(const ObjectEntry& sink, const InputFacts& facts);
 // Adds `old`, a valid sink of `before`, unless no later sink could replace its rows.
 void note_former_sink(const Objects& before, const ObjectEntry& old, const InputFacts& facts, std::vector<FormerSink>& sinks);
 // Call it once `sink` is responsible for the rows of its target. For a table, note_former_sink() does, because a sink can be

@@ -145,7 +145,7 @@ struct ObjectEntry {
   // Set while a view serves rows that an edit is about to replace: the principals that could read it before the edit.
   std::optional<std::vector<std::string>> earlier_readers = {};
   bool was_unauthorized = false;  // its owner has lacked a permission, and it has not caught up since
-  streams::FormerRows former_rows = streams::FormerRows::kReplaceable;  // of a connector sink, when it was created
+  streams::FormerRows former_rows = streams::FormerRows::kReplaceable;  // of a sink for a table, when it was built
 
   const std::string& identity_or_name() const { return identity.empty() ? name : identity; }
   // The job that serves reads.
@@ -188,7 +188,8 @@ struct FormerSink {
   uint32_t target = 0;                                 // a checksum of the part of the target's name that all its spellings share
   uint32_t location = 0;                               // a checksum of the whole name, which may be secret
   std::map<std::string, StateHistory> histories = {};  // by name: the sink, and the views below it
-  bool predates_lossy_recovery = false;                // so its target may also have rows of records that this cluster lacks
+  // Its target may also have rows that it has not computed: from before a recovery with loss, or of an earlier sink.
+  bool has_older_rows = false;
   friend bool operator==(const FormerSink&, const FormerSink&) = default;
 };
 

@@ -30,6 +30,12 @@ bool begins_with_truncate(const DataflowDefinition& sink) {
   return !service_url_of(sink).empty() && !sink.connector()->is_append_only && !sink.connector()->writes_documents();
 }
 
+// Whether a rebuilt sink skips the records whose rows its table has, and leaves those rows there.
+bool continues_table(const DataflowDefinition& running, const DataflowDefinition& wanted) {
+  return wanted.connector() != nullptr && wanted.connector()->stores_progress() && wanted.connector()->can_resume &&
+         may_have_same_target(running, wanted) && effect_of(running, &wanted) == ObjectChange::Effect::kNone;
+}
+
 bool target_may_have_rows(const DataflowDefinition& sink, InputFacts& facts) {
   return sink.connector() != nullptr || facts.topic(std::get<streams::SinkDefinition>(sink.definition).topic).may_have_records();
 }
@@ -88,9 +94,19 @@ Result<void> TargetGuard::check(ObjectEntry& entry, const ObjectEntry* old, cons
     // Its own rows are no unknown ones.
     if (!is_first && entry.former_rows == FormerRows::kUnknown && may_have_same_target(*running, wanted))
       entry.former_rows = FormerRows::kReplaceable;
-    return {};
+  } else if (returns) {
+    WEIR_CHECK(check_return(entry, wanted, context));
   }
-  return returns ? check_return(entry, wanted, context) : Result<void>();
+  if (starts_over && running != nullptr && continues_table(*running, wanted) && lacks_older_rows(*old, wanted, context))
+    entry.former_rows = FormerRows::kIrreplaceable;
+  return {};
+}
+
+// Whether the new state of a sink could not write all the rows again that its old state has written or found.
+bool TargetGuard::lacks_older_rows(const ObjectEntry& old, const DataflowDefinition& wanted, const LossContext& context) const {
+  const bool has_same_topics = input_topics_of(before_.catalog, old.name) == input_topics_of(plan_.next.catalog, old.name);
+  return !has_same_topics || may_have_older_rows(old, context.facts) ||
+         !find_loss(context, histories_of(before_, old), wanted).empty();
 }
 
 // A topic or a service cannot tell whose rows it has, so they are protected here. A table can, so its connector decides

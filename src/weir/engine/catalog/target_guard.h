@@ -28,6 +28,7 @@ class TargetGuard {
   bool loses_input(const ObjectEntry& old) const;
   bool lacks_input(const ObjectEntry& old) const;
   bool is_yet_to_arrive(const ObjectEntry& sink) const;
+  bool lacks_older_rows(const ObjectEntry& old, const DataflowDefinition& wanted, const LossContext& context) const;
   Result<void> check_arrival(ObjectEntry& entry, const DataflowDefinition& wanted, const LossContext& context);
   Result<void> check_return(const ObjectEntry& entry, const DataflowDefinition& wanted, const LossContext& context);
   Result<void> claim_url(const DataflowDefinition& wanted);

@@ -108,7 +108,7 @@ std::string former_sinks_text(const std::vector<FormerSink>& sinks) {
   json.begin_array();
   for (const FormerSink& sink : sinks) {
     json.begin_object().field("target", int64_t{sink.target}).field("location", int64_t{sink.location});
-    if (sink.predates_lossy_recovery) json.field("recovered", true);
+    if (sink.has_older_rows) json.field("older_rows", true);
     json.key("histories").begin_object();
     for (const auto& [name, history] : sink.histories) write_history(name, history, json);
     json.end_object().end_object();
@@ -121,7 +121,7 @@ std::vector<FormerSink> parse_former_sinks(const codec::JsonValue& list) {
   for (const codec::JsonValue& item : list.items) {
     FormerSink& sink = sinks.emplace_back(static_cast<uint32_t>(member_or_null(item, "target").whole.value_or(0)),
                                           static_cast<uint32_t>(member_or_null(item, "location").whole.value_or(0)));
-    sink.predates_lossy_recovery = member_or_null(item, "recovered").flag;
+    sink.has_older_rows = member_or_null(item, "older_rows").flag;
     for (const auto& field : member_or_null(item, "histories").fields) sink.histories[field.name] = parse_history(field.value);
   }
   return sinks;
